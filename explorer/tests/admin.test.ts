@@ -113,12 +113,11 @@ story("an administrator manages an account, its token and a webhook", async ({ o
       response.writeHead(status).end();
     }).listen(0, "127.0.0.1");
     await once(receiver, "listening");
+    const receiverUrl = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
     try {
       await page.getByRole("link", { name: "Webhooks" }).click();
       await press(page, "Add a webhook");
-      await page
-        .getByLabel("Receiver’s URL")
-        .fill(`http://127.0.0.1:${(receiver.address() as AddressInfo).port}/${name}`);
+      await page.getByLabel("Receiver’s URL").fill(`${receiverUrl}/${name}`);
       await page.getByLabel("First event").fill("0");
       await page.getByLabel("Topics").fill(MARKUP);
       await press(dialog, "Add a webhook");
@@ -134,6 +133,25 @@ story("an administrator manages an account, its token and a webhook", async ({ o
       await press(row, "Remove");
       await confirm("Remove");
       await row.waitFor({ state: "detached" });
+
+      for (const [types, concerns] of [
+        ["authorization", undefined],
+        ["finding", ["all"]],
+      ] as const) {
+        await press(page, "Add a webhook");
+        await page.getByLabel("Receiver’s URL").fill(`${receiverUrl}/${types}/${name}`);
+        await dialog.getByLabel("Events").selectOption("feed");
+        await page.getByLabel("Topics").fill(types);
+        await press(dialog, "Add a webhook");
+        await takeSecret();
+        const { webhooks } = await (await page.request.get("/v1/webhooks")).json();
+        assert.deepEqual(
+          webhooks.find((it: { url: string }) => it.url.endsWith(`/${types}/${name}`)).concerns,
+          concerns,
+        );
+      }
+      await see(row, "Findings: all that “Today” lists");
+      await inspect(page, "admin-feed-webhooks");
     } finally {
       // A webhook must not outlive its receiver, even if the step fails.
       const { webhooks } = await (await page.request.get("/v1/webhooks")).json();

@@ -282,6 +282,15 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await see(page, /Not stated: .*(importer|exporter|net mass)/);
     await see(page, /Money at stake: USD\s[\d.,]+$/);
     await see(page, new RegExp(`too few cases to tell whether .*${name} still works`));
+    await see(page, "It is not flagged.");
+    const lookout = { scheme: "container", identifier: "MSKU9070323", reason: "A tip" };
+    const headers = { Origin: login("uy-dna", "supervisor").url };
+    assert((await page.request.post("/v1/lookouts", { data: lookout, headers })).ok());
+    await page.getByLabel("Container").fill("MSKU9070324");
+    await page.keyboard.press("Enter");
+    await see(page, /^Declaration 2026\/77 scores 0\.\d+\. It is flagged/);
+    await see(page.getByRole("region", { name: "Flags" }), "Container MSKU9070323: “A tip”");
+    await see(page, "The check digit");
     await inspect(page, "analytics-score");
   });
 
@@ -297,16 +306,23 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await score(Array(50_001).fill("{}"));
     await see(page, "more than 50,000 declarations");
     // Declarations with the operators of earlier findings get a reason that cites a rate of findings.
-    const found = await page.request.get("/v1/records/control-result?member=uy-dna&finding=discrepancy&limit=10");
+    const found = await page.request.get(
+      `/v1/records/control-result?member=uy-dna&finding=discrepancy&limit=10&until=${inDays(-1)}`,
+    );
     const known: string[] = (await found.json()).records.map((it: { record?: { operators: unknown } }, at: number) =>
       declaration(`K${at}`, { operators: it.record?.operators }),
     );
-    await score([declaration("B", { [MARKUP]: 1 }), ...known]);
-    await see(page, / \d+ of \d+ controls? had a finding/);
+    const identifiers = [{ scheme: "container", value: "MSKU9070323" }];
+    known.push(declaration("TIP", { identifiers }));
+    await score([declaration("B", { [MARKUP]: 1, identifiers }), ...known]);
+    const flagged = page.getByRole("region", { name: "Flagged declarations" });
+    await see(flagged.getByRole("row", { name: /^1 B Flagged/ }), "A tip");
+    await see(flagged.getByRole("row", { name: /TIP Flagged.* 0\.\d+/ }), "A tip");
+    await see(page, /in the rates, \d+ of \d+ import controls? had a finding/);
     await see(page, `${known.length} declarations were scored. 1 is not valid.`);
     await page
       .getByRole("region", { name: "Declarations to correct" })
-      .getByRole("cell", { name: "B", exact: true })
+      .getByRole("cell", { name: /^B Flagged/ })
       .waitFor();
     assert.match((await saved(page, "Download the errors (CSV)")).toString(), /"reference","line",.*\r\n"B",1,/);
     await page.getByLabel("Sort by").selectOption({ label: "Revenue" });
@@ -354,7 +370,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await see(analyst, "No importer is known.");
     await see(analyst, "Columns that are not read: Lane.");
     await see(analyst, "Times without a zone are read in America/Montevideo.");
-    await see(analyst.getByRole("row", { name: /^4 D2 Net weight/ }), "heavy");
+    await see(analyst.getByRole("row", { name: /^4 D2 .*Net weight/ }), "heavy");
     await see(analyst, "These scores are not a fair test");
 
     /** Returns a column of the exported CSV file. */

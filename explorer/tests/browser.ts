@@ -146,6 +146,16 @@ export const see = (within: Page | Locator, text: string | RegExp): Promise<void
 export const press = (within: Page | Locator, name: string | RegExp): Promise<void> =>
   within.getByRole("button", { name, exact: true }).click();
 
+/** Presses a button that downloads a CSV file, and returns the file's rows by the headings of their cells. */
+export async function exportedRows(page: Page, button: string): Promise<Record<string, string>[]> {
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, button)]);
+  const text = readFileSync(await download.path(), "utf8").trim();
+  const cells = (line: string): string[] =>
+    [...`,${line}`.matchAll(/,(?:"((?:[^"]|"")*)"|([^,]*))/g)].map((it) => it[1]?.replaceAll('""', '"') ?? it[2]);
+  const [headings, ...rows] = text.split("\r\n").map(cells);
+  return rows.map((row) => Object.fromEntries(headings.map((it, at) => [it, row[at]])));
+}
+
 /** Opens a section that the menu has under "More" for this role. */
 export async function openMore(page: Page, name: string): Promise<void> {
   const link = page.getByRole("link", { name, exact: true });

@@ -3,11 +3,23 @@ import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { covers, GROUPS, NOTES, PHOTOS, withGroup } from "../src/shared/fieldGroups";
-import { cli, COMMITTED, inspect, MARKUP, press, see, story, unique } from "./browser";
+import { alter, cli, COMMITTED, exportedRows, inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { inDays } from "./days";
 
 const id = unique();
 const [reference, answer] = [`UY-S-${id}`, `BR-A-${id}`].map((it) => it.toUpperCase());
 const exporter = String(7e8 + (parseInt(id, 36) % 9e7));
+const carrier = String(Number(exporter) + 1);
+const now = new Date().toISOString().replace(/\.\d+/, "");
+
+/** Returns a container's number with its check digit (ISO 6346), plus `error`. */
+function containerNumber(error = 0): string {
+  const serial = exporter.slice(-6);
+  // These are the values of the letters CSQU.
+  const sum = [13, 30, 28, 32, ...[...serial].map(Number)].reduce((sum, it, at) => sum + it * 2 ** at, 0);
+  return `CSQU${serial}${((sum % 11) + error) % 10}`;
+}
+const container = containerNumber();
 
 const PHOTO = {
   name: "bricks.png",
@@ -18,8 +30,16 @@ const PHOTO = {
 const seizure = {
   ...JSON.parse(readFileSync("../schemas/records/control-result/examples/good/cocaine-in-reefer.json", "utf8")),
   reference,
-  identifiers: [{ scheme: "ucr", value: `6UY${id.toUpperCase()}` }],
-  operators: [{ role: "exporter", scheme: "duns", value: exporter }],
+  controlled: now,
+  entered: now,
+  identifiers: [
+    { scheme: "ucr", value: `6UY${id.toUpperCase()}` },
+    { scheme: "container", value: container },
+  ],
+  operators: [
+    { role: "exporter", scheme: "duns", value: exporter },
+    { role: "carrier", scheme: "duns", value: carrier },
+  ],
   route: { departure: "SR", destination: "BR" },
 };
 
@@ -68,6 +88,7 @@ async function post(page: Page, path: string, data: object) {
 story("a seizure reaches a partner, is answered with a photo, and is withdrawn", async ({ open, step }) => {
   const uruguay = await open("uy-dna", "supervisor", "/sharing/propose");
   const brazil = await open("br-rfb", "officer", "/favicon.svg");
+  const supervisor = await open("br-rfb", "supervisor", "/favicon.svg");
   const box = (name: string) => uruguay.getByRole("checkbox", { name });
   const row = (page: Page, text: string) =>
     page.getByRole("table", { name: "Partners’ findings" }).getByRole("row").filter({ hasText: text });
@@ -82,6 +103,7 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     );
     await press(uruguay, "Propose and sign");
     await see(uruguay, "Withheld: Remarks and notes.");
+    await see(uruguay, "The purposes permit flags");
     await cli("--at", "br-rfb", "--account", "supervisor", "agreement", "sign", `s-${id}`);
     await uruguay.getByRole("link", { name: "Propose a successor" }).click();
     await see(uruguay, "The terms stay the same.");
@@ -91,6 +113,16 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     await see(changes, "shared fields: Photos");
     assert.match(await changes.innerText(), /Adds\s+.*Remarks and notes\s+Removes\s+.*Photos/);
     await inspect(uruguay, "sharing-successor");
+  });
+
+  await step("the second signer is warned of an agreement that permits no flags", async () => {
+    const terms = { shares: [{ type: "control-result" }], purposes: ["risk-model-training"], valid_from: inDays(0) };
+    await post(uruguay, `/v1/agreements?${COMMITTED}`, { id: `t-${id}`, parties: ["br-rfb", "uy-dna"], terms });
+    await supervisor.goto(`/sharing/agreements/t-${id}`);
+    await press(supervisor, "Sign");
+    await see(supervisor.getByRole("dialog"), "The purposes permit no flags");
+    await inspect(supervisor, "sharing-no-flags");
+    await post(uruguay, `/v1/agreements/t-${id}/leave?${COMMITTED}`, {});
   });
 
   await step("Today names the seizure, and the search finds it by its route", async () => {
@@ -109,7 +141,113 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     await brazil.getByRole("status").getByRole("link", { name: exporter }).waitFor();
   });
 
+  const lookouts = async (): Promise<Record<string, string | number>[]> =>
+    (await (await brazil.request.get("/v1/lookouts")).json()).lookouts.filter((it: { reason: string }) =>
+      it.reason.includes(id),
+    );
+
+  await step("an officer sets lookouts, and Today and a request for access name them", async () => {
+    const dialog = brazil.getByRole("dialog");
+    await press(brazil, "Set a lookout");
+    await dialog.getByLabel("Firm or container").selectOption({ label: `Container ${container}` });
+    await dialog.getByLabel("Reason").fill(`Vrunkel ${id} ${MARKUP}`);
+    await dialog.getByLabel("Last day").fill(inDays(400));
+    await press(dialog, "Set a lookout");
+    await see(dialog, "Choose a last day between today and a year from today.");
+    await inspect(brazil, "lookout-form");
+    await dialog.getByLabel("Last day").fill(inDays(7));
+    await press(dialog, "Set a lookout");
+    await dialog.waitFor({ state: "detached" });
+    const [{ identifier, author, until_ms }] = await lookouts();
+    assert.deepEqual(
+      [identifier, author, until_ms],
+      [container, login("br-rfb", "officer").name, Date.parse(inDays(8)) - 1],
+    );
+
+    await brazil.goto("/controls/lookouts");
+    await press(brazil, "Set a lookout");
+    await dialog.getByLabel("Kind of identifier").selectOption("duns");
+    await dialog.getByLabel("Identifier", { exact: true }).fill(exporter);
+    await dialog.getByLabel("Reason").fill(`Front firm ${id}`);
+    await press(dialog, "Set a lookout");
+    await see(brazil.getByRole("row", { name: exporter }), `Front firm ${id}`);
+    await inspect(brazil, "lookouts");
+    await brazil.goto("/");
+    await see(row(brazil, reference), "Our lookout");
+
+    await supervisor.goto("/audit/request");
+    await supervisor.getByLabel("Name or other words").fill(`Vrunkel ${id}`);
+    await press(supervisor, "Find all mentions");
+    await see(supervisor, `Container ${container}: “Vrunkel ${id} ${MARKUP}”`);
+    await inspect(supervisor, "request-lookouts");
+    await supervisor.close();
+  });
+
+  await step("the list check takes the container, and names roles and lookouts", async () => {
+    await brazil.goto("/operators/check");
+    await brazil.getByLabel("Paste the list").fill([containerNumber(1), `duns ${carrier}`].join("\n"));
+    await press(brazil, "Check");
+    await see(brazil, "2 entries have serious findings. 1 entry has a lookout.");
+    await see(brazil.getByRole("row", { name: carrier }), "In the consignment: Carrier");
+    await inspect(brazil, "list-container");
+    const [box, firm] = await exportedRows(brazil, "Export the results (CSV)");
+    assert.deepEqual(
+      [box.Container, box.Eligible, firm["Roles in the findings"], firm.Lookouts],
+      [container, "", "Carrier", ""],
+    );
+    assert(box.Lookouts.includes(MARKUP));
+    await brazil.getByRole("row", { name: container }).getByRole("link", { name: "1 finding" }).click();
+    await brazil.getByRole("link", { name: reference }).waitFor();
+  });
+
+  await step("declarations are screened without a model, even if they are mistyped or refused", async () => {
+    // Brazil's only model is a candidate, which the node uses only if a request names it.
+    await alter(brazil, /records\/model(\?.*)?$/, (it) => ({ ...it, records: [] }));
+    await brazil.goto("/analytics/score?input=file");
+    await see(brazil, "Declarations get no score, but are still screened");
+    const common = `${now},import,1,2022,080390`;
+    const table = [
+      "reference,accepted,direction,transport_mode,hs_edition,hs,net_mass,seller,seller_scheme,carrier,carrier_scheme," +
+        "identifiers/0/scheme,identifiers/0/value",
+      `SELLER,${common},10,${exporter},duns,,,,`,
+      `MISTYPED,${common},10,,,,,container,${containerNumber(1)}`,
+      `REFUSED,${common},heavy,${exporter},duns,,,,`,
+      `CARRIED,${common},10,,,${carrier},duns,,`,
+      `STRANGER,${common},10,,,,,,`,
+    ];
+    await brazil.getByLabel("Or paste").fill(table.join("\n"));
+    const indexing = { status: 503, json: { code: "index-incomplete", detail: "", retryable: true } };
+    await brazil.route(/v1\/analytics\/score/, (route) => route.fulfill(indexing), { times: 1 });
+    await press(brazil, "Score");
+    await see(brazil, "3 declarations are flagged. 4 declarations were screened. 1 is not valid.");
+    const flagged = brazil.getByRole("region", { name: "Flagged declarations" });
+    const link = flagged.getByRole("row", { name: "REFUSED" }).getByRole("link");
+    assert.equal(await link.getAttribute("href"), `/controls/uy-dna/${result}`);
+    await inspect(brazil, "analytics-screening");
+    const rows = await exportedRows(brazil, "Export the screening (CSV)");
+    assert.deepEqual(
+      rows.map((it) => `${it["Declaration no."]} ${it.Flagged}`),
+      ["SELLER Yes", "MISTYPED Yes", "CARRIED No", "STRANGER No", "REFUSED Yes"],
+    );
+    const [seller, mistyped, carried, , refused] = rows;
+    assert.match(seller.Flags, /Uruguay.*Seller here, Exporter in the finding.*Lookout · Seller.*Front firm/);
+    assert.match(mistyped.Flags, /Same container.*Lookout · Container/);
+    assert.match(mistyped["Invalid values"], /^\/identifiers\/0\/value: /);
+    assert.match(carried["Related findings"], /Carrier here, Carrier in the finding/);
+    assert.match(refused["Drawn for a random control"], /^(Yes|No)$/);
+    assert.match(refused.Problem, /^Line 4: net_mass: /);
+
+    await brazil.goto("/controls/lookouts");
+    for (const target of [container, exporter]) {
+      await press(brazil.getByRole("row", { name: target }), /^End/);
+      await press(brazil.getByRole("dialog"), "End the lookout");
+      await brazil.getByRole("dialog").waitFor({ state: "detached" });
+    }
+    assert.deepEqual(await lookouts(), []);
+  });
+
   await step("the partner's control answers it, and only the sender sees the link and the photo", async () => {
+    await brazil.goto(`/controls/uy-dna/${result}`);
     await brazil.getByRole("link", { name: "Enter a control that this result prompted" }).click();
     await brazil.getByLabel("Reference", { exact: true }).fill(answer);
     await brazil.getByLabel("Physical control").check();
@@ -139,17 +277,26 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
   });
 
   await step("the charts show the seized quantities of a period", async () => {
-    await brazil.goto("/controls/charts?from=2026-03&until=2026-03&goods=drugs.cocaine.KGM");
+    const month = now.slice(0, 7);
+    await brazil.goto(`/controls/charts?from=${month}&until=${month}&goods=drugs.cocaine.KGM`);
     await see(brazil, "Suriname → Brazil");
     await inspect(brazil, "controls-seized");
   });
 
-  await step("a withdrawal and the end of the agreement reach an officer who dismissed the seizure", async () => {
+  await step("a withdrawal and the end of the agreement reach a unit that has handled the seizure", async () => {
     await brazil.goto("/");
-    await press(row(brazil, reference), /^Dismiss/);
+    const isListed = async (): Promise<boolean> =>
+      (await cli("--at", "br-rfb", "--account", "supervisor", "aeo", "changes")).results.some(
+        (it: { id: string }) => it.id === result,
+      );
+    assert(await isListed());
+    await press(row(brazil, reference), /^Mark as handled/);
+    await press(brazil.getByRole("dialog"), "Mark as handled for the whole unit");
     await row(brazil, reference).waitFor({ state: "detached" });
+    assert(!(await isListed()), "the result leaves a colleague's list too");
     await post(uruguay, `/v1/records/control-result/${result}/withdraw?${COMMITTED}`, { reason: "overturned" });
     await see(row(brazil, reference), "Withdrawn: Finding overturned");
+    await see(row(brazil, reference), `${login("br-rfb", "officer").name} handled an earlier version`);
     await press(row(brazil, reference), /^Dismiss/);
     await cli("--at", "uy-dna", "--account", "supervisor", "agreement", "leave", `s-${id}`);
     await see(brazil, `Uruguay left the sharing agreement s-${id}.`);

@@ -6,10 +6,28 @@ import { cli, COMMITTED, inspect, MARKUP, NETWORK, press, see, story, unique } f
 import { inDays } from "./days";
 
 const EXAMPLE = "../schemas/records/aeo/examples/good/exporter.json";
+const SEIZURE = "../schemas/records/control-result/examples/good/cocaine-in-reefer.json";
 
 async function post(page: Page, path: string, data: object = {}): Promise<void> {
   const headers = { Origin: new URL(page.url()).origin };
   const response = await page.request.post(`${path}?${COMMITTED}`, { data, headers });
+  assert(response.ok(), await response.text());
+}
+
+/** Returns the ids of the partners' results that the account has not dismissed. */
+async function openResults(page: Page): Promise<string[]> {
+  const { results = [] } = await (await page.request.get("/v1/aeo/changes?limit=1000")).json();
+  return results.map((it: { id: string }) => it.id);
+}
+
+/** Dismisses all results, of which Today dismisses only those that it displays. */
+async function dismissResults(page: Page): Promise<void> {
+  const { time_ms } = await (await page.request.get("/v1/aeo/changes?limit=0")).json();
+  const headers = { Origin: new URL(page.url()).origin };
+  const response = await page.request.post("/v1/aeo/changes/dismiss", {
+    data: { until_ms: time_ms, all_results: true },
+    headers,
+  });
   assert(response.ok(), await response.text());
 }
 
@@ -40,6 +58,32 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
   const officer = await open("pe-sunat", "officer", "/");
   const supervisor = await open("pe-sunat", "supervisor", "/");
 
+  await step("Dismiss all keeps the results that the page does not display", async () => {
+    const example = JSON.parse(readFileSync(SEIZURE, "utf8"));
+    const now = new Date().toISOString().replace(/\.\d+/, "");
+    const records = Array.from({ length: 12 }, (_, at) => ({
+      ...example,
+      reference: `${number}-${at}`,
+      controlled: now,
+      entered: now,
+    }));
+    const earlierCount = (await openResults(officer)).length;
+    await post(await open("uy-dna", "inspector", "/favicon.svg"), "/v1/records/control-result", { records });
+    for (let tries = 0; (await openResults(officer)).length < earlierCount + records.length; tries++) {
+      assert(tries < 240, "the results did not arrive");
+      await officer.waitForTimeout(250);
+    }
+    const before = await openResults(officer);
+    await officer.reload();
+    await see(officer, /\d+ more are not shown here, and stay on the list\./);
+    await inspect(officer, "today-remaining");
+    assert.equal(await officer.getByText("Nothing awaits").count(), 0, "a change may need a decision");
+    await press(officer, /^Dismiss all/);
+    await see(officer, "Dismissed.");
+    assert.deepEqual(await openResults(officer), before.slice(10));
+    await dismissResults(officer);
+  });
+
   await step("an officer sees expiring authorizations", async () => {
     await post(officer, "/v1/aeo/authorizations", {
       scheme: "duns",
@@ -51,10 +95,6 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
       valid_until: inDays(10),
     });
     await officer.reload();
-    await officer.getByRole("button", { name: /^Dismiss all/ }).waitFor();
-    await officer.locator("[data-loading]").first().waitFor({ state: "detached" });
-    assert.equal(await officer.getByText("Nothing awaits").count(), 0, "a change may need a decision");
-    await press(officer, /^Dismiss all/);
     await see(officer, "Nothing awaits your decision.");
     await see(officer.getByRole("region", { name: "expire within 30 days" }), number);
     await inspect(officer, "today-officer");
@@ -96,6 +136,9 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     await see(chile, "Stop watching");
     await chile.goto("/");
     await press(chile, /^Dismiss all/);
+    await see(chile, "Dismissed.");
+    await dismissResults(chile);
+    await chile.reload();
     await see(chile, "There is no new change");
     await batch((at) => ({ action: at === 1 ? "revoke" : at === 2 ? "withdraw" : "suspend", class: "holder-request" }));
     const { pending } = await (await supervisor.request.get("/v1/aeo/pending")).json();

@@ -39,7 +39,7 @@ async function isOnFirstScreen(page: Page, text: string, height = PHONE.height):
 
 story("a party withholds benefits after its finding, and the issuer suspends", async ({ open, step }) => {
   const issuer = await open("uy-dna", "officer", "/");
-  const terms = { types: ["AEOS"], roles: ["exporter"], valid_from: "2026-01-01", consent: true };
+  const terms = { types: ["AEOS"], roles: ["exporter", "carrier"], valid_from: "2026-01-01", consent: true };
   await post(issuer, `/v1/aeo/authorizations?${COMMITTED}`, { scheme: "duns", identifier: duns, number, ...terms });
   const inspector = await open("pe-sunat", "inspector", "/favicon.svg");
   const seizure = {
@@ -47,7 +47,7 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     ...{ selection: { reason: "officer" }, controls: ["40"], result: "B1", author: { method: "goods" } },
     controlled: new Date().toISOString().replace(/\.\d+/, ""),
     identifiers: [{ scheme: "ucr", value: number.replaceAll("-", "") }],
-    operators: [{ role: "exporter", scheme: "duns", value: duns }],
+    operators: [{ role: "carrier", scheme: "duns", value: duns }],
     irregularities: [{ type: "tobacco", severity: "serious" }],
   };
   await post(inspector, `/v1/records/control-result?complete=true&${COMMITTED}`, { records: [seizure] });
@@ -59,12 +59,16 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
   await step("the own finding stands beside the verdict, and leads to a backdated withholding", async () => {
     await isOnFirstScreen(party, "Eligible for MRA benefits.");
     await isOnFirstScreen(party, "1 serious finding in the last 90 days");
+    await see(party, "In the consignment: Carrier");
+    await post(party, "/v1/lookouts", { scheme: "duns", identifier: duns, reason: "Search its trucks" });
     await go(party, "/");
     const own = party.getByRole("table", { name: "Our serious findings" }).getByRole("row", { name: number });
     await see(own, "Serious");
     await see(party.getByRole("status"), /awaits? your decision\. .* our serious findings? on/);
     await own.getByRole("link", { name: "Withhold for this finding…" }).click();
     await see(party, "The reason, the reference and the control result stay with your administration.");
+    await see(party, `DUNS ${duns}: “Search its trucks”`);
+    assert.match(await party.locator("select[data-field=result] option:checked").innerText(), /, Carrier$/);
     await party.getByLabel("Reference of the decision").fill("RES-7");
     await inspect(party, "withhold-form");
     await confirm(party, "Withhold benefits", inDays(-1));

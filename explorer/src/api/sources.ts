@@ -162,7 +162,7 @@ const UNAFFECTED_BY_EVENTS = new Set([
   ...["connection", "exchange", "mappings", "nodes", "problems", "training", "webhooks"],
   ...["block", "check", "chosen-trust", "pixels", "preview", "proof", "table-preview", "transaction"],
   ...["channels", "pseudonyms", "record-proposals", "session", "sso", "trail", "trail-accounts", "users"],
-  ...["certified-identifier", "link-search", "watch-list"],
+  ...["certified-identifier", "link-search", "lookouts", "watch-list"],
   ...["controls/has-proposals", "library/has-proposals", "library/choices"],
 ]);
 

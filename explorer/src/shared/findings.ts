@@ -17,8 +17,14 @@ export function useControlDateText(): (finding: Schemas["FindingAnswer"]) => str
     month_only && controlled_on ? format.month(controlled_on.slice(0, 7)) : format.day(controlled_on ?? controlled_ms);
 }
 
+/** Returns a function that lists a firm's roles in a consignment. A role that its owner withholds is empty. */
+export function useRolesText(): (roles?: string[]) => string {
+  const t = useText("resultFields", "operators", "screening");
+  return (roles = []) => [...new Set(roles.filter(Boolean))].map((it) => t.code("role", it)).join(", ");
+}
+
 /** The fields in which a response names the members whose findings it omits. */
-type FindingGaps = Schemas["Unpermitted"];
+export type FindingGaps = Schemas["Unpermitted"];
 
 /**
  * Returns a notice that lists the partners whose agreements do not allow their control results to be used for alerts.

@@ -9,6 +9,7 @@ const TOPICS: Record<string, string> = {
   "/operators/arrangements": "guides/conclude-arrangement",
   "/controls": "guides/enter-results",
   "/controls/charts": "guides/follow-seizure",
+  "/controls/lookouts": "guides/follow-seizure",
   "/analytics": "guides/train-model",
   "/analytics/score": "guides/score-spreadsheet",
   "/analytics/models": "guides/check-model",

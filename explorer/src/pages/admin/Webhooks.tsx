@@ -25,6 +25,9 @@ const OWN_NODE_QUERY = {
 
 const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: ["webhooks"] });
 
+/** Whether these types of the feed's items include findings. An empty list means all types. */
+const includesFindings = (types: string[]): boolean => types.length === 0 || types.includes("finding");
+
 export function Webhooks(): ReactElement {
   const t = useText("admin");
   const c = useText("common");
@@ -50,7 +53,7 @@ export function Webhooks(): ReactElement {
             empty={t("noWebhooks")}
             columns={[
               { title: t("url"), cell: (it) => <b className={css.url}>{it.url}</b> },
-              { title: t("events"), text: (it) => t.code("events", kindOf(it)) },
+              { title: t("events"), cell: (it) => <Events webhook={it} /> },
               { title: t("topics"), cell: (it) => (it.topics.length > 0 ? it.topics.join(" ") : c("all")) },
               { title: c("status"), cell: (it) => <DeliveryStatus webhook={it} /> },
               { title: t("nextEvent"), cell: (it) => <code>{it.cursor}</code> },
@@ -92,6 +95,18 @@ function kindOf({ feed: isFeed, received: isForReceivedRecords }: Webhook): stri
   return isForReceivedRecords ? "received" : "ledger";
 }
 
+function Events({ webhook }: { webhook: Webhook }): ReactElement {
+  const t = useText("admin");
+  const { concerns = [], feed: isFeed, topics } = webhook;
+  const list = concerns.map((it) => t.code("concern", it)).join(", ");
+  return (
+    <>
+      <div>{t.code("events", kindOf(webhook))}</div>
+      {isFeed && includesFindings(topics) && <small>{list ? t("concerns", { list }) : t("defaultConcerns")}</small>}
+    </>
+  );
+}
+
 function DeliveryStatus({ webhook: { failures, problem, delivered_ms, node } }: { webhook: Webhook }): ReactElement {
   const t = useText("admin");
   const ownNode = useQuery(OWN_NODE_QUERY).data;
@@ -123,10 +138,12 @@ export function AddWebhook({ onClose }: { onClose: () => void }): ReactElement {
   const { url, events, topics, from } = draft.value;
   const isFeed = events === "feed";
   async function submit(): Promise<void> {
+    const topicList = topics.split(/[\s,]+/).filter(Boolean);
     const body = {
       url,
       feed: isFeed,
-      topics: topics.split(/[\s,]+/).filter(Boolean),
+      topics: topicList,
+      concerns: isFeed && includesFindings(topicList) ? ["all"] : undefined,
       from: (!isFeed && from) || undefined,
     };
     setSecret((await ok(api.POST("/v1/webhooks", { body }))).secret);

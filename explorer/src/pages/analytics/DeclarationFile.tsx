@@ -112,12 +112,12 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
       ? lastPreview.reading
       : await previewRequest.mutateAsync({ file, ...settings }).catch(() => undefined);
     if (!reading || reading.problem) throw new Error(t("fixColumns"));
-    return reading.rows.map(({ lines, position, reference, document, errors }) => ({
+    return reading.rows.map(({ lines, position, reference, document, readable, errors }) => ({
       lines,
       position,
       reference,
       errors,
-      declaration: document as Json,
+      declaration: (document ?? readable ?? undefined) as Json | undefined,
     }));
   }
   async function readEntries(): Promise<Entry[]> {

@@ -1,6 +1,6 @@
 /**
  * The form for a declaration with one goods line (schemas/declaration/1.json). It has only the fields that risk models
- * use.
+ * use, and the container and the carrier for the screening.
  */
 import type { ReactElement } from "react";
 import { useDeclarationWords } from "../../import/declarations";
@@ -23,13 +23,14 @@ export interface SourceProps {
 }
 
 const TRANSPORT_MODES = ["1", "2", "3", "4", "5", "7", "8", "9"];
-const OPERATOR_ROLES = ["importer", "exporter", "declarant"] as const;
+const OPERATOR_ROLES = ["importer", "exporter", "declarant", "carrier"] as const;
 const REFERENCE_PATTERN = "[A-Za-z0-9.\\/_:\\-]{1,64}";
 
 const EMPTY_FORM = {
   ...{ direction: "import", edition: "2022" },
   ...{ reference: "", mode: "", office: "", hs: "", origin: "", departure: "", mass: "", value: "", currency: "USD" },
   ...{ importerScheme: "", importer: "", exporterScheme: "", exporter: "", declarantScheme: "", declarant: "" },
+  ...{ carrierScheme: "", carrier: "", container: "" },
 };
 
 function declarationOf(form: typeof EMPTY_FORM): Json {
@@ -40,6 +41,7 @@ function declarationOf(form: typeof EMPTY_FORM): Json {
     hs_edition: form.edition,
     reference: form.reference,
     office: form.office || undefined,
+    identifiers: form.container.trim() ? [{ scheme: "container", value: form.container.trim() }] : undefined,
     transport_mode: form.mode,
     route: { departure: country(form.departure) },
     operators: OPERATOR_ROLES.filter((role) => form[role]).map((role) => ({
@@ -96,6 +98,12 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
           pattern="[A-Za-z]{3}"
           maxLength={3}
           {...bind("currency")}
+        />
+        <Input
+          label={words.value("/identifiers/0/scheme", "container")}
+          optional
+          maxLength={64}
+          {...bind("container")}
         />
       </div>
       {OPERATOR_ROLES.map((role) => (

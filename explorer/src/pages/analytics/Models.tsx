@@ -70,18 +70,6 @@ export function Models(): ReactElement {
 }
 
 /** The placeholder for a page that needs a model while none exists. */
-export function NoModels(): ReactElement {
-  const t = useText("analytics");
-  return (
-    <>
-      <HowToTrain />
-      <p>
-        <Link href="/analytics">{t("toTraining")}</Link>
-      </p>
-    </>
-  );
-}
-
 function HowToTrain(): ReactElement {
   const t = useText("analytics");
   return (

@@ -28,12 +28,13 @@ export function useWording(): Wording {
   const codeText = useText("codes");
   function explain(reason: Reason, threat: string): string {
     const { feature, value, controls, findings, members, irregularities, currency } = reason;
+    const direction = reason.direction ?? "any";
     const relative = isRelative(feature);
     if (typeof value !== "number" && currency) return t("why.noRate", { currency });
     if (typeof value !== "number") return t(relative ? "why.incomparable" : "why.missing");
     if (/^(rate|recent)_/.test(feature)) {
       const recent = feature.startsWith("recent_");
-      if (controls === 0) return t(recent ? "why.notRecently" : "why.unseen");
+      if (controls === 0) return t(recent ? "why.notRecently" : "why.unseen", { direction });
       const names = irregularities.map((it) => codeText.code("irregularity-types", it));
       const kinds = names.length > 0 ? ` (${names.join("; ")})` : "";
       const finding = t.code("findingOf", threat);
@@ -41,7 +42,7 @@ export function useWording(): Wording {
       // `value` is the ratio of actual to expected findings. If it is at most 1, add that the number of findings is not
       // unusual.
       const usualNote = findings > 0 && value <= 1 ? ` ${t("why.usual")}` : "";
-      return t(recent ? "why.recent" : "why.rate", counts) + usualNote;
+      return t(recent ? "why.recent" : "why.rate", { ...counts, direction }) + usualNote;
     }
     // For all other features, `value` is the natural logarithm of an amount or a ratio.
     const amount = format.number(Math.exp(value), { maximumSignificantDigits: relative ? 2 : 3 });

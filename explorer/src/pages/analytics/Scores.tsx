@@ -1,6 +1,8 @@
-/** Shows the scored declarations with their reasons, and the declarations that the node refused. */
+/** Shows the scored declarations with their flags and reasons, and the declarations that the node refused. */
 import { Fragment, type ReactElement, useMemo, useState } from "react";
 import { DownloadErrors, Errors, Rows } from "../../import/parts";
+import type { RowError } from "../../import/reading";
+import { useIncompleteText, useNotPermittedText } from "../../shared/findings";
 import { useFormat, useText } from "../../text";
 import { Export } from "../../ui/Export";
 import { Note } from "../../ui/feedback";
@@ -12,49 +14,98 @@ import css from "./analytics.module.css";
 import { type Model, type RiskCard, useMetricFormat } from "./card";
 import { type Order, ordersOf, OVERALL, ranked, threatOf, threatsOf } from "./ranking";
 import { isRelative, Reasons, type Threat, useWording } from "./Reasons";
-import type { Entry, Outcome, ScoredEntry } from "./requests";
-import { HealthWarnings, HealthVerdict } from "./Warnings";
+import { inInputOrder, type Outcome, type ScoredEntry, type ScreenedEntry } from "./requests";
+import {
+  FlaggedDeclarations,
+  Flags,
+  plainText,
+  Remarks,
+  UnscoredDeclarations,
+  useReferenceColumn,
+  useScreeningLines,
+} from "./Screening";
+import { HealthWarnings, HealthVerdict, Warnings } from "./Warnings";
 
 /** The maximum number of characters of a refused declaration's errors in an exported cell. */
 const MAX_PROBLEM_LENGTH = 1_000;
+/** The maximum number of characters of a declaration's flags in an exported cell. */
+const MAX_FLAGS_LENGTH = 30_000;
 
 const scrollToElement = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "start" });
 
-export function Scores({ outcome, model }: { outcome: Outcome; model: Model<RiskCard> }): ReactElement {
-  const t = useText("analytics");
+export function Scores({ outcome, model }: { outcome: Outcome; model?: Model<RiskCard> }): ReactElement {
+  const t = useText("analytics", "screening");
   const { score } = useMetricFormat();
-  const { scored, refused } = outcome;
-  const { card } = model;
+  const referenceColumn = useReferenceColumn();
+  const notPermittedText = useNotPermittedText(outcome);
+  const incompleteText = useIncompleteText(outcome);
+  const { scored, unscored, refused } = outcome;
+  const card = model?.card;
+  const entries: ScreenedEntry[] = [...scored, ...unscored, ...refused];
+  const flagged = entries.filter((it) => it.screening?.flagged).sort(inInputOrder);
   const singleEntry = scored.length === 1 && refused.length === 0 ? scored[0] : undefined;
   // Warn about missing fields only for feature version 1. Later models are trained to handle them.
   const hasMissingFields =
-    card.feature_version === 1 &&
+    card?.feature_version === 1 &&
     scored.some((it) => it.reasons.some(({ feature, value }) => typeof value !== "number" && !isRelative(feature)));
   const cautionCounts = {
     someAbsent: scored.filter((it) => it.absent?.length).length,
     someUnchecked: scored.filter((it) => it.unchecked?.length).length,
     someLater: scored.filter((it) => it.later_results).length,
+    someInvalid: singleEntry ? 0 : entries.filter((it) => it.errors.length === 0 && it.warnings?.length).length,
+    someUnscreened: entries.filter((it) => !it.screening).length,
   };
+  const countText = t(unscored.length > 0 ? "screenedMany" : "scoredMany", { count: scored.length + unscored.length });
+  const refusedText = refused.length > 0 ? t("refusedMany", { count: refused.length }) : "";
   return (
     <div ref={scrollToElement} className={css.result}>
       <Stack>
         {singleEntry ? (
-          <Verdict tone="neutral" detail={singleEntry.random && `${t("drawn")}.`} cachedResult={outcome}>
+          <Verdict
+            tone={flagged.length > 0 ? "ended" : "neutral"}
+            detail={
+              <>
+                {flagged.length > 0 ? <b>{t("isFlagged")}</b> : t("notFlagged")}{" "}
+                {singleEntry.random && `${t("drawn")}.`}
+              </>
+            }
+            cachedResult={outcome}
+          >
             {t("scoredOne", { reference: singleEntry.reference ?? "", score: score(singleEntry.score) })}
+          </Verdict>
+        ) : flagged.length > 0 ? (
+          <Verdict tone="ended" detail={`${countText} ${refusedText}`} cachedResult={outcome}>
+            {t("flaggedCount", { count: flagged.length })}
           </Verdict>
         ) : (
           <Verdict
-            tone={scored.length === 0 ? "ended" : refused.length > 0 ? "suspended" : "valid"}
-            detail={refused.length > 0 && t("refusedMany", { count: refused.length })}
+            tone={refused.length === entries.length ? "ended" : refused.length > 0 ? "suspended" : "valid"}
+            detail={`${refusedText} ${t("noneFlagged")}`}
             cachedResult={outcome}
           >
-            {t("scoredMany", { count: scored.length })}
+            {countText}
           </Verdict>
         )}
-        <HealthWarnings model={model} extraWarnings={outcome.warnings} />
-        <HealthVerdict model={model} />
+        {incompleteText && <Note tone="suspended">{incompleteText}</Note>}
+        {notPermittedText && <Note>{notPermittedText}</Note>}
+        {singleEntry?.screening?.flagged && (
+          <Section title={t("flags")}>
+            <Note tone="ended">
+              <Flags entry={singleEntry} />
+            </Note>
+          </Section>
+        )}
+        {!singleEntry && flagged.length > 0 && <FlaggedDeclarations rows={flagged} />}
+        {model ? (
+          <>
+            <HealthWarnings model={model} extraWarnings={outcome.warnings} />
+            <HealthVerdict model={model} />
+          </>
+        ) : (
+          <Warnings warnings={outcome.warnings} name={outcome.model} />
+        )}
         {hasMissingFields && <Note tone="suspended">{t("incomplete")}</Note>}
-        {(["someAbsent", "someUnchecked", "someLater"] as const).map(
+        {(["someAbsent", "someUnchecked", "someLater", "someInvalid", "someUnscreened"] as const).map(
           (name) =>
             cautionCounts[name] > 0 && (
               <Note key={name} tone="suspended">
@@ -64,12 +115,20 @@ export function Scores({ outcome, model }: { outcome: Outcome; model: Model<Risk
         )}
         {refused.length > 0 && (
           <Section title={t("refused")}>
-            <Rows<Entry>
+            <Rows<ScreenedEntry>
               label={t("problem")}
               rows={refused}
               columns={[
-                { title: t("reference"), cell: (it) => <b className={css.reference}>{it.reference}</b> },
-                { title: t("problem"), cell: (it) => <Errors {...it} /> },
+                referenceColumn,
+                {
+                  title: t("problem"),
+                  cell: (it) => (
+                    <>
+                      <Errors {...it} />
+                      <Remarks entry={{ ...it, warnings: [] }} />
+                    </>
+                  ),
+                },
               ]}
             />
             <Actions>
@@ -82,7 +141,9 @@ export function Scores({ outcome, model }: { outcome: Outcome; model: Model<Risk
         ) : (
           scored.length > 0 && <Ranking outcome={outcome} />
         )}
-        {scored.length > 0 && (
+        {scored.length === 0 && <ExportScores outcome={outcome} rows={[]} />}
+        {unscored.length > 0 && <UnscoredDeclarations rows={unscored} />}
+        {card && scored.length > 0 && (
           <small>
             ▲ {t("raises")}. ▼ {t("lowers")}. {t("basis", { model: outcome.model, results: outcome.results })}{" "}
             {card.feature_version > 1 && t("byDirection")}{" "}
@@ -99,6 +160,7 @@ function SingleScore({ entry, outcome }: { entry: ScoredEntry; outcome: Outcome 
   const t = useText("analytics", "common");
   return (
     <>
+      <Remarks entry={entry} />
       <Cautions entry={entry} />
       {entry.at_stake && (
         <p>
@@ -125,6 +187,7 @@ function SingleScore({ entry, outcome }: { entry: ScoredEntry; outcome: Outcome 
 function Ranking({ outcome }: { outcome: Outcome }): ReactElement {
   const t = useText("analytics", "common");
   const { score } = useMetricFormat();
+  const referenceColumn = useReferenceColumn();
   const { scored } = outcome;
   const orders = useMemo(() => ordersOf(scored), [scored]);
   const threats = useMemo(() => threatsOf(scored), [scored]);
@@ -154,15 +217,7 @@ function Ranking({ outcome }: { outcome: Outcome }): ReactElement {
           label={t("score")}
           rows={rows}
           columns={[
-            {
-              title: t("reference"),
-              cell: (entry) => (
-                <>
-                  <b className={css.reference}>{entry.reference}</b>
-                  {entry.random && <small>{t("drawn")}</small>}
-                </>
-              ),
-            },
+            referenceColumn,
             { title: t("score"), numeric: true, text: (it) => score(it.score) },
             threats.length > 0 && {
               title: t("threats"),
@@ -211,6 +266,7 @@ function Explanation({ entry, threat }: { entry: ScoredEntry; threat: string | u
     <>
       <Reasons entry={entry} threat={shownThreat} />
       <Cautions entry={entry} />
+      <Remarks entry={entry} />
       {otherThreats.length > 0 && (
         <details onToggle={(event) => setOpen(event.currentTarget.open)}>
           <summary>{t("otherReasons")}</summary>
@@ -253,37 +309,46 @@ function Money({ money: { amount, currency } }: { money: NonNullable<ScoredEntry
   return useFormat().number(Number(amount), { style: "currency", currency, currencyDisplay: "code" });
 }
 
-/** Exports every score in the order of `rows`, whichever page is shown, and then the refused declarations. */
+/** Exports every score in the order of `rows`, whichever page is shown, and then the declarations without a score. */
 function ExportScores({ outcome, rows }: { outcome: Outcome; rows: ScoredEntry[] }): ReactElement {
-  const { model, refused, warnings } = outcome;
-  const t = useText("analytics");
+  const { model, unscored, refused, warnings } = outcome;
+  const t = useText("analytics", "screening");
   const c = useText("common");
   const importText = useText("import");
   const wording = useWording();
+  const lines = useScreeningLines();
+  const gapTexts = [useIncompleteText(outcome), useNotPermittedText(outcome)];
   function cells(): Cell[][] {
     const reasons = (entry: ScoredEntry, threat?: Threat): string =>
       (threat ?? entry).reasons
         .map((it) => `${it.contribution > 0 ? "▲" : "▼"} ${wording.reason(it, threat)}`)
         .join(" ");
-    const columns: [title: string, cell: (entry: ScoredEntry) => Cell][] = [
+    const yesOrNo = (value: boolean | undefined): string => c(value ? "yes" : "no");
+    const isScored = (entry: ScreenedEntry): entry is ScoredEntry => typeof entry.score === "number";
+    /** Leaves a cell empty for a declaration without a score. */
+    const ifScored =
+      (cell: (entry: ScoredEntry) => Cell) =>
+      (it: ScreenedEntry): Cell =>
+        isScored(it) ? cell(it) : undefined;
+    const columns: [title: string, cell: (entry: ScreenedEntry) => Cell][] = [
       [t("reference"), (it) => it.reference],
-      [t("model"), () => model],
+      [t("model"), ifScored(() => model)],
       [t("score"), (it) => it.score],
       [t("line"), (it) => it.line],
-      [t("drawn"), (it) => c(it.random ? "yes" : "no")],
-      [t("reasons"), (it) => reasons(it)],
+      [t("drawn"), (it) => (it.screening ? yesOrNo(it.random) : undefined)],
+      [t("reasons"), ifScored(reasons)],
       [t("absent"), (it) => wording.fields(it.absent)],
       [t("unchecked"), (it) => wording.fields(it.unchecked)],
-      [t("laterResults"), (it) => c(it.later_results ? "yes" : "no")],
+      [t("laterResults"), ifScored((it) => yesOrNo(it.later_results))],
     ];
     for (const name of threatsOf(rows)) {
       const addColumn = (title: string, cell: (threat: Threat, entry: ScoredEntry) => Cell): unknown =>
         columns.push([
           t("reason", { factor: t.code("threat", name), explanation: title }),
-          (entry) => {
+          ifScored((entry) => {
             const threat = threatOf(entry, name);
             return threat && cell(threat, entry);
-          },
+          }),
         ]);
       addColumn(t("score"), (it) => it.score);
       addColumn(t("line"), (it) => it.line);
@@ -300,27 +365,31 @@ function ExportScores({ outcome, rows }: { outcome: Outcome; rows: ScoredEntry[]
         [t("stakeBasis"), ({ at_stake }) => at_stake && t("stake.value")],
       );
     }
-    if (refused.length > 0) columns.push([t("problem"), () => undefined]);
-    const refusedRows = refused.map(({ reference, errors }): Cell[] => {
-      const problems = errors.map(({ line, position, field, reason }) =>
-        [`${importText(position ? "position" : "line")} ${position ?? line}`, field, reason].filter(Boolean).join(": "),
-      );
-      // A spreadsheet cell has a length limit, so the text is truncated. The separate download of errors is complete.
-      return [reference, ...columns.slice(2).map(() => undefined), problems.join("; ").slice(0, MAX_PROBLEM_LENGTH)];
-    });
+    // A spreadsheet cell has a length limit, so errors are truncated. The separate download of errors is complete.
+    const joinErrors = (errors: string[]): string => errors.join("; ").slice(0, MAX_PROBLEM_LENGTH);
+    const errorText = ({ line, position, field, reason }: RowError): string =>
+      [`${importText(position ? "position" : "line")} ${position ?? line}`, field, reason].filter(Boolean).join(": ");
+    columns.push(
+      [t("flagged"), (it) => (it.screening ? yesOrNo(it.screening.flagged) : t("notScreened"))],
+      [t("flags"), (it) => plainText(lines.flags(it.screening)).slice(0, MAX_FLAGS_LENGTH)],
+      [t("related"), (it) => plainText(lines.related(it.screening))],
+      [t("invalidColumn"), (it) => joinErrors(it.warnings?.map(({ pointer, hint }) => `${pointer}: ${hint}`) ?? [])],
+    );
+    if (refused.length > 0) columns.push([t("problem"), (it) => joinErrors(it.errors.map(errorText))]);
     // Every row repeats the warnings, so that they are not lost when a user filters or copies rows.
-    const warningText = warnings
-      .map(({ code, message }) => (t.has(`warning.${code}`) ? t.code("warning", code, { name: model }) : message))
-      .join(" ");
+    const warningTexts = warnings.map(({ code, message }) =>
+      t.has(`warning.${code}`) ? t.code("warning", code, { name: model }) : message,
+    );
+    const warningText = [...warningTexts, ...gapTexts].filter(Boolean).join(" ");
     return [
       [...columns.map(([title]) => title), t("warnings")],
-      ...rows.map((row) => [...columns.map(([, cell]) => cell(row)), warningText]),
-      ...refusedRows.map((row) => [...row, undefined]),
+      ...[...rows, ...unscored, ...refused].map((row) => [...columns.map(([, cell]) => cell(row)), warningText]),
     ];
   }
+  const label = rows.length > 0 ? t("exportScores", { count: rows.length }) : t("exportScreening");
   return (
     <Actions>
-      <Export label={t("exportScores", { count: rows.length })} name="scores" rows={cells} cachedResult={outcome} />
+      <Export label={label} name="scores" rows={cells} cachedResult={outcome} />
       {refused.length > 0 && <small>{t("exportsRefused", { count: refused.length })}</small>}
     </Actions>
   );

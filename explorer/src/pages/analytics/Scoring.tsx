@@ -1,8 +1,9 @@
-/** Scores declarations from a form, a file or pasted text. */
+/** Scores and screens declarations from a form, a file or pasted text. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useRef, useState } from "react";
+import { Link } from "wouter";
 import { useText } from "../../text";
-import { Loaded, Progress } from "../../ui/feedback";
+import { Loaded, Note, Progress } from "../../ui/feedback";
 import { Button, Select } from "../../ui/fields";
 import { Actions, Row, Stack } from "../../ui/layout";
 import { useFilters } from "../../ui/state";
@@ -10,7 +11,6 @@ import css from "./analytics.module.css";
 import { type Model, MODELS_QUERY, type RiskCard, scoringModels } from "./card";
 import { DeclarationFile } from "./DeclarationFile";
 import { DeclarationForm } from "./DeclarationForm";
-import { NoModels } from "./Models";
 import { useModelOptions } from "./parts";
 import { type ScoringProgress, type Entry, type Outcome, scoreAll } from "./requests";
 import { Scores } from "./Scores";
@@ -27,19 +27,20 @@ export function Scoring(): ReactElement {
           models.find((it) => it.card.reference === value.model) ??
           models.find((it) => it.status === "active") ??
           models[0];
-        return chosenModel ? <Scorer models={models} model={chosenModel} /> : <NoModels />;
+        return <Scorer models={models} model={chosenModel} />;
       }}
     </Loaded>
   );
 }
 
-function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }): ReactElement {
+/** Without a model, the declarations are only screened. */
+function Scorer({ models, model }: { models: Model[]; model?: Model<RiskCard> }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
   const optionsOf = useModelOptions();
   const filters = useFilters("model", "input");
-  const { card } = model;
-  const [scores, setScores] = useState<{ outcome: Outcome; model: Model<RiskCard> }>();
+  const modelName = model?.card.reference;
+  const [scores, setScores] = useState<{ outcome: Outcome; model?: Model<RiskCard> }>();
   const [progress, setProgress] = useState<ScoringProgress>();
   const abortController = useRef<AbortController>(undefined);
   const input = filters.value.input === "file" ? "file" : "form";
@@ -54,14 +55,14 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
     setProgress(undefined);
   }
   // `reset` is the effect's cleanup: it runs when the model or the input changes, and on unmount.
-  useEffect(() => reset, [card.reference, input]);
+  useEffect(() => reset, [modelName, input]);
   async function submit(read: () => Promise<Entry[]>): Promise<void> {
     reset();
     const { signal } = (abortController.current = new AbortController());
     try {
       const entries = await read();
       signal.throwIfAborted();
-      const outcome = await scoreAll(card.reference, entries, signal, setProgress);
+      const outcome = await scoreAll(modelName, entries, signal, setProgress);
       if (!signal.aborted) setScores({ outcome, model });
     } catch (error) {
       if (!signal.aborted) throw error;
@@ -73,14 +74,21 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
     <>
       <div className={input === "form" ? css.narrow : undefined}>
         <Stack>
+          {!model && (
+            <Note>
+              {t("noModels")} {t("onlyScreening")} <Link href="/analytics">{t("toTraining")}</Link>
+            </Note>
+          )}
           <Row>
-            <Select
-              label={t("model")}
-              options={optionsOf(models)}
-              blank={false}
-              {...filters.bind("model")}
-              value={card.reference}
-            />
+            {modelName && (
+              <Select
+                label={t("model")}
+                options={optionsOf(models)}
+                blank={false}
+                {...filters.bind("model")}
+                value={modelName}
+              />
+            )}
             <Select
               label={t("input")}
               options={["form", "file"].map((it) => [it, t.code("input", it)])}
@@ -101,7 +109,7 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
               </Actions>
             </>
           )}
-          {!scores && (
+          {model && !scores && (
             <>
               <HealthWarnings model={model} />
               <HealthVerdict model={model} />

@@ -13,6 +13,7 @@ import { textAt } from "../../records/json";
 import { recordPath } from "../../records/paths";
 import { documentOf } from "../../records/record";
 import { HolderReads, HolderState, State } from "../../records/State";
+import { LookoutNote } from "../../shared/lookouts";
 import { useFormat, useText } from "../../text";
 import { Export } from "../../ui/Export";
 import { ErrorNote, NodeDetail, Note, Progress } from "../../ui/feedback";
@@ -218,6 +219,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
   if (nodesWithDrafts.length > 0)
     caveats.push(t("draftsElsewhere", { nodes: format.list(nodesWithDrafts.map(String)) }));
   const isComplete = damaged === 0 && incomplete.length === 0 && caveats.length === 0;
+  const hasOtherMatches = result.mappings.length + result.lookouts.length > 0;
   const counts = { count: mentions.length, records: new Set(mentions.map(recordKeyOf)).size };
   const searchTerms = [person.text, person.identifier].flatMap((it) => it ?? []);
   return (
@@ -227,10 +229,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
         detail={!isComplete && t("incomplete")}
         cachedResult={result}
       >
-        {t(
-          mentions.length > 0 ? "found" : isComplete && result.mappings.length === 0 ? "nothing" : "nothingYet",
-          counts,
-        )}
+        {t(mentions.length > 0 ? "found" : isComplete && !hasOtherMatches ? "nothing" : "nothingYet", counts)}
       </Verdict>
       <small className={css.value}>{t("searched", { text: format.list(searchTerms) })}</small>
       {person.exclude && <small className={css.value}>{t("excluded", { text: person.exclude })}</small>}
@@ -240,6 +239,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
           {t("mappings", { names: format.list(result.mappings.map((it) => `${it.name} (${it.kind})`)) })}
         </Note>
       )}
+      <LookoutNote title={t("lookouts")} lookouts={result.lookouts} />
       {damaged > 0 && <Note tone="ended">{t("damaged", { count: damaged })}</Note>}
       {caveats.map((text) => (
         <Note key={text} tone="suspended">

@@ -18,6 +18,8 @@ export interface SearchResult extends CachedResult {
   added: string[][];
   /** The saved import mappings that mention the person. */
   mappings: Schemas["MentioningMapping"][];
+  /** The lookouts on the firm, and those whose reason mentions the person. They are not exported. */
+  lookouts: Schemas["Lookout"][];
   ledger: Schemas["LedgerMention"][];
   /** The column headings of the table that is exported for the person. */
   columns: string[];
@@ -51,6 +53,7 @@ export async function findMentions(
     mentions: [],
     added: [],
     mappings: [],
+    lookouts: [],
     ledger: [],
     columns: [],
     damaged: 0,
@@ -62,6 +65,7 @@ export async function findMentions(
     const body = { ...person, include_owners: owners?.join(), include_selection: selection, cursor };
     const page = await ok(api.POST("/v1/mentions", { body, signal }));
     result.mappings.push(...(page.mappings ?? []));
+    result.lookouts.push(...(page.lookouts ?? []));
     result.ledger.push(...(page.ledger ?? []));
     result.columns = page.columns ?? [];
     result.damaged += page.damaged;

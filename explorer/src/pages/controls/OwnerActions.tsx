@@ -1,4 +1,4 @@
-/** The owner's actions on a control result: correct it, prove some of its fields, and withdraw it. */
+/** The owner's actions on a control result: correct it, prove some of its fields, set a lookout, and withdraw it. */
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
@@ -14,6 +14,7 @@ import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { useFieldGroups } from "./Content";
+import { SetLookout } from "./Lookouts";
 
 export function OwnerActions({ result, isNewestVersion }: { result: Result; isNewestVersion: boolean }): ReactElement {
   const t = useText("controls");
@@ -26,6 +27,7 @@ export function OwnerActions({ result, isNewestVersion }: { result: Result; isNe
         <LinkButton href={`${pathOf(result)}/correct`}>{t("correct")}</LinkButton>
       )}
       {document && <Button onClick={() => setDisclosing(true)}>{t("disclose")}</Button>}
+      {document && <SetLookout resultId={result.id} document={document} />}
       {isNewestVersion && <Withdraw kind={RESULTS} record={result} />}
       {isDisclosing && document && (
         <Disclose result={result} document={document} onClose={() => setDisclosing(false)} />

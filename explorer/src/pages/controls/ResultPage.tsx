@@ -19,6 +19,7 @@ import { Actions, Columns, Page, Stack } from "../../ui/layout";
 import { useMembers, Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Content } from "./Content";
+import { SetLookout } from "./Lookouts";
 import { OwnerActions } from "./OwnerActions";
 import { Related } from "./Related";
 
@@ -53,6 +54,7 @@ export function ResultPage(id: Id): ReactElement {
                   {hasAnyRole("inspector", "officer") && (
                     <LinkButton href={`${pathOf(id)}/answer`}>{t("answer")}</LinkButton>
                   )}
+                  <SetLookout resultId={id.id} document={document} />
                   {hasAnyRole("supervisor") && (
                     <EraseCopy type={type} member={id.member} id={id.id} name={reference} onErased={reload} />
                   )}

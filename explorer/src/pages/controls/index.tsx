@@ -10,6 +10,7 @@ import { ErrorNote, Loading } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
 import { FollowUp, Correction, NewResult } from "./Entry";
+import { Lookouts } from "./Lookouts";
 import { ResultApprovals } from "./ResultApprovals";
 import { ResultPage } from "./ResultPage";
 import { Results } from "./Results";
@@ -35,6 +36,11 @@ export default function Controls(): ReactElement {
       <Route path="/controls/charts">
         <Overview>
           <Charts />
+        </Overview>
+      </Route>
+      <Route path="/controls/lookouts">
+        <Overview>
+          <Lookouts />
         </Overview>
       </Route>
       <Route path="/controls/approvals">
@@ -65,6 +71,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
   const tabs: [string, string][] = [
     ["/controls", t("results")],
     ["/controls/charts", t("charts")],
+    ["/controls/lookouts", useText("lookouts")("title")],
   ];
   if (useHasProposals(RESULTS) || path === "/controls/approvals") tabs.push(["/controls/approvals", t("approvals")]);
   const entryButtons = (

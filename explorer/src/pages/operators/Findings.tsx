@@ -1,4 +1,4 @@
-/** Shows the recent serious findings about an operator, below its status. */
+/** Shows the recent serious findings and the lookouts on an operator, below its status. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
@@ -6,7 +6,14 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { READERS } from "../../records/paths";
 import { pathOf } from "../../records/results";
-import { useControlDateText, useCategoriesText, useIncompleteText, useNotPermittedText } from "../../shared/findings";
+import {
+  useControlDateText,
+  useCategoriesText,
+  useIncompleteText,
+  useNotPermittedText,
+  useRolesText,
+} from "../../shared/findings";
+import { LookoutNote } from "../../shared/lookouts";
 import { useText } from "../../text";
 import { ErrorNote, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
@@ -35,11 +42,13 @@ export function useFindings(operator: string): FindingsQuery {
 export function Findings(props: { query: FindingsQuery; onWithhold?: (result: string) => void }): ReactElement {
   const { query, onWithhold } = props;
   const { member } = useSession();
-  const t = useText("withholding");
+  const t = useText("withholding", "lookouts");
+  const watchText = useText("watch");
+  const rolesText = useRolesText();
   const controlledText = useControlDateText();
   const members = useMembers();
   const findingText = useCategoriesText();
-  const { findings = [], total = 0 } = query.data ?? {};
+  const { findings = [], total = 0, lookouts = [] } = query.data ?? {};
   const notPermittedText = useNotPermittedText(query.data);
   const incompleteText = useIncompleteText(query.data);
   return (
@@ -56,7 +65,8 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
           {findings.slice(0, MAX_SHOWN).map((finding) => (
             <p key={pathOf(finding)}>
               <Link href={pathOf(finding)}>{findingText(finding)}</Link> · {members.name(finding.member)} ·{" "}
-              {controlledText(finding)}{" "}
+              {controlledText(finding)}
+              {rolesText(finding.roles) && ` · ${watchText("inConsignment", { role: rolesText(finding.roles) })}`}{" "}
               {onWithhold && finding.member === member && (
                 <Button kind="link" onClick={() => onWithhold(finding.id)}>
                   {t("fromFinding")}
@@ -66,6 +76,7 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
           ))}
         </Note>
       )}
+      <LookoutNote title={t("onFirm")} lookouts={lookouts} />
       {incompleteText && <Note tone="suspended">{incompleteText}</Note>}
       {notPermittedText && <small>{notPermittedText}</small>}
     </div>

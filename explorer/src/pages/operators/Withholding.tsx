@@ -4,7 +4,7 @@ import { api, requireCommitted, ok, type Schemas, WAIT } from "../../api/client"
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { EraseGrounds } from "../../shared/EraseGrounds";
-import { useCategoriesText } from "../../shared/findings";
+import { useCategoriesText, useRolesText } from "../../shared/findings";
 import { OperatorLink } from "../../shared/operators";
 import { type Decision, ResultLink, useDecisionText, useGrounds, useWithholdings } from "../../shared/withholdings";
 import { isoDay, useFormat, useText } from "../../text";
@@ -129,7 +129,7 @@ interface DecisionDialogProps extends Pick<Props, "authorization" | "name"> {
   /** The id of the control result to preselect. */
   result?: string;
   /** This member's findings, to which a withholding can refer. */
-  findings: Schemas["FindingAnswer"][];
+  findings: Schemas["FirmFinding"][];
   onClose: () => void;
 }
 
@@ -144,6 +144,7 @@ function DecisionDialog({
   const t = useText("withholding", "operators", "common");
   const format = useFormat();
   const findingText = useCategoriesText();
+  const rolesText = useRolesText();
   const { member, number } = authorization;
   const draft = useDraft(`${action}:${member}/${number}:${result}`, {
     class: "",
@@ -184,7 +185,10 @@ function DecisionDialog({
           hint={t("resultHint")}
           optional
           blank={t("noResult")}
-          options={results.map((it) => [it.id, `${findingText(it)}, ${format.time(it.controlled_ms)}`])}
+          options={results.map((it) => [
+            it.id,
+            [findingText(it), format.time(it.controlled_ms), rolesText(it.roles)].filter(Boolean).join(", "),
+          ])}
           {...draft.bind("result")}
         />
       )}

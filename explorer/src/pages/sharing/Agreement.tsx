@@ -46,6 +46,7 @@ export function Agreement({ id }: { id: string }): ReactElement {
               <Section title={t("terms")}>
                 <p>{t(agreement.terms.shares.length > 0 ? "termsLead" : "textLead")}</p>
                 <Terms terms={agreement.terms} />
+                <Flags agreement={agreement} />
               </Section>
             </Columns>
           );
@@ -59,6 +60,13 @@ type Props = { agreement: AgreementData; agreements: AgreementData[] };
 
 function Changes({ agreement: { terms, changes } }: { agreement: AgreementData }): ReactElement | null {
   return terms.replaces && changes ? <TermChanges replacedId={terms.replaces} changes={changes} /> : null;
+}
+
+/** States whether the shared control results may flag consignments. */
+function Flags({ agreement: { permits_flags } }: { agreement: AgreementData }): ReactElement | null {
+  const t = useText("sharing");
+  if (typeof permits_flags !== "boolean") return null;
+  return permits_flags ? <Note>{t("permitsFlags")}</Note> : <Note tone="suspended">{t("noFlags")}</Note>;
 }
 
 function AgreementVerdict({ agreement, agreements }: Props): ReactElement {
@@ -161,6 +169,7 @@ function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null
                 : `textEffect.${openStep}`,
             )}
           </p>
+          {isSigningStep(openStep) && <Flags agreement={agreement} />}
           {isSigningStep(openStep) && <Changes agreement={agreement} />}
           {isSigningStep(openStep) && agreement.terms.text && (
             <p className={css.digest}>

@@ -6,7 +6,7 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import { pathOf } from "../../records/results";
-import { useControlDateText, useCategoriesText } from "../../shared/findings";
+import { useControlDateText, useCategoriesText, useRolesText } from "../../shared/findings";
 import { operatorPath } from "../../shared/operators";
 import { useText } from "../../text";
 import { Button } from "../../ui/fields";
@@ -20,11 +20,16 @@ type Notice = Schemas["FindingNotice"];
 
 function Operators({ notice }: { notice: Notice }): ReactElement[] {
   const t = useText("withholding");
-  // List each firm once, even if it is both exporter and importer.
+  const watchText = useText("watch");
+  const rolesText = useRolesText();
+  const rolesOf = (path: string): string =>
+    rolesText(notice.operators.filter((it) => operatorPath(it.authorization) === path).map((it) => it.role ?? ""));
+  // List each firm once, even if it has several roles.
   const holders = new Map(notice.operators.map((operator) => [operatorPath(operator.authorization), operator]));
   return [...holders].map(([path, operator]) => (
     <div key={path} className={css.firm}>
       <Holder {...operator} /> <Issuer id={operator.authorization.member} />
+      {rolesOf(path) && <small className={css.detail}>{watchText("inConsignment", { role: rolesOf(path) })}</small>}
       <div>
         <Link href={`${path}?withhold_for=${notice.id}`}>{t("fromFinding")}</Link>
       </div>

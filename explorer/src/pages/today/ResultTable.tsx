@@ -1,5 +1,5 @@
 /** Partners' results that are new, corrected or withdrawn since the account last dismissed them. */
-import type { ReactElement } from "react";
+import { type ReactElement, useState } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
@@ -7,13 +7,15 @@ import { useOutlineWords } from "../../records/outline";
 import { pathOf } from "../../records/results";
 import { useWords } from "../../records/words";
 import { useControlDateText, useCategoriesText } from "../../shared/findings";
+import { useDecidesForUnit } from "../../shared/lookouts";
 import { mayBeGreen, operatorPath } from "../../shared/operators";
 import { useFormat, useText } from "../../text";
 import { Button } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
 import { Member, Status } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder, HolderStatus } from "./Holder";
-import { type Dismiss, resultDismissal } from "./notices";
+import { type Dismiss, resultDismissal, sendDismissal } from "./notices";
 import css from "./today.module.css";
 
 type Notice = Schemas["ResultNotice"];
@@ -62,6 +64,7 @@ function FindingCell({ notice }: { notice: Notice }): ReactElement {
       {!(finding ?? before)?.subject && (
         <small className={css.detail}>{t(notice.awaited ? "awaited" : "unreadable")}</small>
       )}
+      {notice.handled_by && <small className={css.detail}>{t("handledBy", { account: notice.handled_by })}</small>}
       {finding?.prompted_by && (
         <div>
           <Link href={pathOf({ member, id: finding.prompted_by })}>
@@ -179,16 +182,31 @@ function Firms({ notice }: { notice: Notice }): ReactElement {
       )}
       {notice.concerns.includes("watched") && !notice.operators.some((it) => it.watched) && (
         <b className={css.tag}>{t("watched")}</b>
-      )}
+      )}{" "}
+      {notice.concerns.includes("lookout") && <b className={css.tag}>{t("lookout")}</b>}
     </>
   );
 }
 
-export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismiss }): ReactElement {
+interface Props {
+  rows: Notice[];
+  dismiss: Dismiss;
+  /** Called after the user has marked a result as handled for the whole unit. */
+  onHandled: () => void;
+}
+
+export function ResultTable({ rows, dismiss, onHandled }: Props): ReactElement {
   const t = useText("watch", "common");
   const fieldText = useText("resultFields");
   const findingText = useFindingText();
   const controlledText = useControlDateText();
+  const mayHandle = useDecidesForUnit();
+  // The dialog keeps the version that the user saw, so that it cannot hide a correction that arrives meanwhile.
+  const [noticeToHandle, setNoticeToHandle] = useState<Notice>();
+  function nameOf(notice: Notice): string {
+    const finding = shownFinding(notice);
+    return [finding && findingText(finding), finding?.reference].filter(Boolean).join(", ");
+  }
   return (
     <>
       <div className={css.findings}>
@@ -219,19 +237,39 @@ export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
           {
             title: t("actions"),
             numeric: true,
-            cell(notice) {
-              const finding = shownFinding(notice);
-              const name = [finding && findingText(finding), finding?.reference].filter(Boolean).join(", ");
-              return (
-                <Button aria-label={`${t("dismiss")}: ${name}`} {...dismiss({ findings: [resultDismissal(notice)] })}>
+            cell: (notice) => (
+              <div className={css.buttons}>
+                <Button
+                  aria-label={`${t("dismiss")}: ${nameOf(notice)}`}
+                  {...dismiss({ findings: [resultDismissal(notice)] })}
+                >
                   {t("dismiss")}
                 </Button>
-              );
-            },
+                {mayHandle && (
+                  <Button
+                    kind="link"
+                    aria-label={`${t("handle")}: ${nameOf(notice)}`}
+                    onClick={() => setNoticeToHandle(notice)}
+                  >
+                    {t("handle")}
+                  </Button>
+                )}
+              </div>
+            ),
           },
         ]}
       />
       <small>{t("findingsHint")}</small>
+      {noticeToHandle && (
+        <FormDialog
+          title={nameOf(noticeToHandle) || t("finding")}
+          submit={t("handleForUnit")}
+          onSubmit={() => sendDismissal({ unit: true, findings: [resultDismissal(noticeToHandle)] }).then(onHandled)}
+          onClose={() => setNoticeToHandle(undefined)}
+        >
+          <p>{t("handleEffect")}</p>
+        </FormDialog>
+      )}
     </>
   );
 }

@@ -31,11 +31,12 @@ export function StatusChanges({ children }: { children: (notices?: Notices) => R
   const query = useNotices(limit);
   const notPermittedText = useNotPermittedText(query.data);
   const incompleteText = useIncompleteText(query.data);
-  const [dismiss, error] = useDismiss(() => {
-    announce(t("dismissed"));
+  function confirm(message: string): void {
+    announce(message);
     // Move the focus to the section, because the pressed button no longer exists.
     sectionRef.current?.focus({ preventScroll: true });
-  });
+  }
+  const [dismiss, error] = useDismiss(() => confirm(t("dismissed")));
   const nextLimit = ROW_LIMITS.find((it) => it > limit);
   const moreButton = (shownCount: number, totalCount: number): ReactNode =>
     totalCount > shownCount && (
@@ -62,11 +63,12 @@ export function StatusChanges({ children }: { children: (notices?: Notices) => R
     } = notices;
     const count = countNotices(notices);
     const areResultsPending = total_results === undefined;
-    // Count the notices that "dismiss all" will dismiss. The request must list withholdings, their extensions to linked
-    // operators, and this member's findings one by one. Of these three kinds, it therefore dismisses only the notices
-    // that the page has loaded.
-    const loadedCount = withholdings.length + extensions.length + own_findings.length;
-    const dismissableCount = count - total_withholdings - total_extensions - total_own_findings + loadedCount;
+    // Count the notices that "dismiss all" will dismiss. The request lists results, withholdings, their extensions to
+    // linked operators, and this member's findings one by one. Of these four kinds, it therefore dismisses only the
+    // notices that the page displays.
+    const shownCount = results.length + withholdings.length + extensions.length + own_findings.length;
+    const remainingCount =
+      (total_results ?? 0) + total_withholdings + total_extensions + total_own_findings - shownCount;
     return (
       <>
         {count === 0 && (
@@ -80,7 +82,7 @@ export function StatusChanges({ children }: { children: (notices?: Notices) => R
         )}
         {own_findings.length > 0 && <OwnFindings rows={own_findings} dismiss={dismiss} />}
         {moreButton(own_findings.length, total_own_findings)}
-        {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} />}
+        {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} onHandled={() => confirm(t("handled"))} />}
         {moreButton(results.length, total_results ?? 0)}
         {extensions.length > 0 && <WithholdingTable kind="extensions" rows={extensions} dismiss={dismiss} />}
         {moreButton(extensions.length, total_extensions)}
@@ -101,7 +103,8 @@ export function StatusChanges({ children }: { children: (notices?: Notices) => R
         {notPermittedText && <Note>{notPermittedText}</Note>}
         {(count > 1 || groups.length > 0) && (
           <Actions>
-            <Button {...dismiss(dismissalOfAll(notices))}>{t("dismissAll", { count: dismissableCount })}</Button>
+            <Button {...dismiss(dismissalOfAll(notices))}>{t("dismissAll", { count: count - remainingCount })}</Button>
+            {remainingCount > 0 && <span>{t("remaining", { count: remainingCount })}</span>}
           </Actions>
         )}
       </>

@@ -53,11 +53,15 @@ export type Dismissal = Schemas["DismissForm"];
 /** Returns the props for a button that dismisses the notices in `body`. */
 export type Dismiss = (body: Dismissal) => { "aria-disabled": boolean; onClick: () => void };
 
+export async function sendDismissal(body: Dismissal): Promise<void> {
+  await ok(api.POST("/v1/aeo/changes/dismiss", { body }));
+  await refresh("status-changes");
+}
+
 export function useDismiss(onDone: () => void): [dismiss: Dismiss, error: Error | null] {
   const { mutate, isPending, error } = useMutation({
     async mutationFn(body: Dismissal) {
-      await ok(api.POST("/v1/aeo/changes/dismiss", { body }));
-      await refresh("status-changes");
+      await sendDismissal(body);
       onDone();
     },
   });
@@ -101,16 +105,13 @@ export const agreementDismissal = ({ change, ...notice }: Schemas["AgreementNoti
  * `time_ms`, such as expiries. `until_ms` does not cover those changes, so the request lists them one by one.
  */
 export function dismissalOfAll(notices: Notices): Dismissal {
-  const { changes, arrangements = [], results = [], total_results = 0, time_ms } = notices;
+  const { changes, arrangements = [], results = [], time_ms } = notices;
   const isAfterNewestBlock = (it: { changed_ms: number }): boolean => it.changed_ms > time_ms;
   return {
     until_ms: time_ms,
     withholdings: [...(notices.withholdings ?? []), ...(notices.extensions ?? [])].map(withholdingDismissal),
     agreements: notices.agreements?.map(agreementDismissal),
-    // `all_results` dismisses every result that was recorded by `until_ms`, even one that reached this node after the
-    // page loaded the list. So set it only if the page has not loaded all results. Otherwise the ids in `findings` are
-    // enough.
-    all_results: results.length !== total_results,
+    // Only the displayed results are dismissed, so that no seizure leaves the list unseen.
     findings: [...results.map(resultDismissal), ...(notices.own_findings ?? []).map(ownFindingDismissal)],
     changes: changes
       .filter(isAfterNewestBlock)

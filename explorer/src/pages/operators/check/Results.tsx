@@ -1,7 +1,8 @@
 /** The results of a list check: a summary, the rows, and the buttons that download an export or a proof. */
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
-import { useIncompleteText, useNotPermittedText } from "../../../shared/findings";
+import { useIncompleteText, useNotPermittedText, useRolesText } from "../../../shared/findings";
+import { useLookoutText } from "../../../shared/lookouts";
 import { type Authorization, identifierText, OperatorLink, useStandingText } from "../../../shared/operators";
 import { changeWatchList } from "../../../shared/watching";
 import { isoDay, useFormat, useText } from "../../../text";
@@ -25,8 +26,8 @@ import {
   loadProof,
   type Row,
 } from "./checking";
-import { Lines, merge, type Merged, Spellings, withMostFindings } from "./merged";
-import { Findings, useEvidenceText, useReasonText, valuesOf } from "./parts";
+import { Lines, lookoutsOf, merge, type Merged, Spellings, withMostFindings } from "./merged";
+import { Findings, Lookouts, useEvidenceText, useReasonText, valuesOf } from "./parts";
 import { Queue } from "./Queue";
 
 const PAGE_ROWS = 50;
@@ -37,6 +38,7 @@ const TONES: Record<Outcome, Tone> = {
   undecided: "open",
   unknown: "neutral",
   invalid: "neutral",
+  container: "neutral",
 };
 
 interface Props {
@@ -75,18 +77,24 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     ];
     const count = rows.filter((it) => it.findings).length;
     const refused = rows.filter((it) => it.outcome === "not-eligible").length;
-    const unidentified = rows.length - eligible - refused;
-    const eligibleText = t("verdict", { eligible, count: rows.length });
+    const lookoutCount = rows.filter((it) => it.lookouts?.length).length;
+    // Eligibility does not apply to containers.
+    const firmCount = rows.filter((it) => it.outcome !== "container").length;
+    const unidentified = firmCount - eligible - refused;
+    const eligibleText =
+      firmCount > 0 ? t("verdict", { eligible, count: firmCount }) : t("onlyContainers", { count: rows.length });
+    const firmsTone = eligible === firmCount ? "valid" : eligible === 0 || refused > 0 ? "ended" : "neutral";
     return (
       <div>
         <Verdict
-          tone={eligible === rows.length ? "valid" : eligible === 0 || refused > 0 ? "ended" : "neutral"}
+          tone={firmCount > 0 ? firmsTone : count + lookoutCount > 0 ? "ended" : "neutral"}
           cachedResult={checkResult}
           detail={
             <>
               {refused > 0 && <b>{eligibleText}</b>}{" "}
               {refused > 0 && unidentified > 0 && t("unidentified", { count: unidentified })}{" "}
-              {count > 0 && <b className={css.alarm}>{t("withFindings", { count })}</b>}
+              {count > 0 && <b className={css.alarm}>{t("withFindings", { count })}</b>}{" "}
+              {lookoutCount > 0 && <b className={css.alarm}>{t("withLookouts", { count: lookoutCount })}</b>}
             </>
           }
         >
@@ -146,6 +154,8 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
     onSuccess: () => announce(t("watching", { count: operators.length })),
   });
   const standingText = useStandingText();
+  const rolesText = useRolesText();
+  const lookoutText = useLookoutText();
   const notPermittedText = useNotPermittedText(checkResult);
   const incompleteText = useIncompleteText(checkResult);
   function exportRows(): Cell[][] {
@@ -163,10 +173,18 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
         return it.findings === 0 && notPermittedText ? `${t("noneOfPermitted")} ${notPermittedText}` : it.findings;
       },
     ];
+    const screeningColumns: Column[] = [
+      [t("findingRoles"), (it) => rolesText(it.finding_roles)],
+      [t("container"), (it) => it.container],
+      [
+        t("lookouts"),
+        (it) => (typeof it.findings === "number" ? it.lookouts?.map(lookoutText).join(" | ") : t("notChecked")),
+      ],
+    ];
     const columns: Column[] = [
       [t("line"), (it) => it.line],
       ...(inputColumns.length > 0 ? inputColumns : [[t("entry"), (it) => valuesOf(it.parts).join()] satisfies Column]),
-      [t("eligible"), (it) => t(it.eligible ? "yes" : "no")],
+      [t("eligible"), (it) => (it.outcome === "container" ? undefined : t(it.eligible ? "yes" : "no"))],
       ...(checkResult.findings ? [findings] : []),
       [t("result"), (it) => t(`outcome.${it.outcome}`)],
       [t("reason"), reasonOf],
@@ -183,10 +201,12 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
       [t("types"), () => (criteria.type ? t.code("type", criteria.type) : t("any"))],
       [t("asOf"), () => day],
       [t("checkedAt"), () => time],
+      ...(checkResult.findings ? screeningColumns : []),
     ];
     return [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, text]) => text(row)))];
   }
-  const isUnmatchedName = (it: Row): boolean => !it.authorization && !it.read_as && it.outcome !== "invalid";
+  const isUnmatchedName = (it: Row): boolean =>
+    !it.authorization && !it.read_as && !it.container && it.outcome !== "invalid";
   const error = proof.error ?? watch.error;
   return (
     <>
@@ -355,11 +375,14 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
           checkResult.findings === "counted" && {
             title: t("findings"),
             cell: (it) => (
-              <Findings
-                row={withMostFindings(it)}
-                notPermittedText={notPermittedText}
-                isIncomplete={Boolean(incompleteText)}
-              />
+              <>
+                <Findings
+                  row={withMostFindings(it)}
+                  notPermittedText={notPermittedText}
+                  isIncomplete={Boolean(incompleteText)}
+                />
+                <Lookouts lookouts={lookoutsOf(it)} />
+              </>
             ),
           },
           { title: t("operator"), cell: ([it]) => (it.outcome === "undecided" ? candidates(it) : operator(it)) },

@@ -63,7 +63,7 @@ export const checkState: {
 
 const keyOf = ({ parts }: Entry): string => JSON.stringify(parts);
 
-export const OUTCOMES = ["eligible", "not-eligible", "undecided", "unknown", "invalid"] as const;
+export const OUTCOMES = ["eligible", "not-eligible", "undecided", "unknown", "invalid", "container"] as const;
 export type Outcome = (typeof OUTCOMES)[number];
 /**
  * A checked row. Rows with the same `group` are decided together. The group is the id of the name's normalized spelling
@@ -84,10 +84,10 @@ export type CheckResult = Omit<CheckResponse, "rows"> &
   };
 
 function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number, groupDecision?: GroupDecision): Row {
-  const { authorization, eligible, match, spelling } = result;
+  const { authorization, container, eligible, match, spelling } = result;
   const unmatchedOutcome =
     match === "invalid" ? "invalid" : match === "none" || groupDecision?.isRejected ? "unknown" : "undecided";
-  const outcome = authorization ? (eligible ? "eligible" : "not-eligible") : unmatchedOutcome;
+  const outcome = authorization ? (eligible ? "eligible" : "not-eligible") : container ? "container" : unmatchedOutcome;
   const { line, parts, cells } = entry;
   return { ...result, line, parts, cells, group: spelling ?? keyOf(entry), ...groupDecision, position, outcome };
 }

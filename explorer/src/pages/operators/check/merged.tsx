@@ -1,6 +1,7 @@
 /** The rows of the results table. Each stands for all entries that have the same result. */
 import { type ReactElement, useState } from "react";
 import { useSession } from "../../../api/session";
+import type { Lookout } from "../../../shared/lookouts";
 import { useText } from "../../../text";
 import { Button } from "../../../ui/fields";
 import css from "./check.module.css";
@@ -37,6 +38,11 @@ export const merge = (rows: Row[], evidenceOf: (row: Row) => string): Merged[] =
 /** Returns the entry with the most findings. The counts can differ if the entries use different identifiers. */
 export const withMostFindings = (rows: Merged): Row =>
   rows.reduce((most, it) => ((it.findings ?? -1) > (most.findings ?? -1) ? it : most));
+
+/** Returns each lookout of the entries once. */
+export const lookoutsOf = (rows: Merged): Lookout[] => [
+  ...new Map(rows.flatMap((row) => row.lookouts ?? []).map((it) => [it.id, it])).values(),
+];
 
 /** The different spellings of the entries. Each decision of an officer is shown, with a button that undoes it. */
 export function Spellings({ rows, onUndo }: { rows: Merged; onUndo: (row: Row) => void }): ReactElement {

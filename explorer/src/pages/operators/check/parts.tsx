@@ -2,6 +2,8 @@
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { irregularitiesPath } from "../../../records/paths";
+import { useRolesText } from "../../../shared/findings";
+import { type Lookout, useLookoutText } from "../../../shared/lookouts";
 import { type Authorization, OperatorLink, useFlawText } from "../../../shared/operators";
 import { useRefusalText } from "../../../shared/withholdings";
 import { useFormat, useText } from "../../../text";
@@ -42,11 +44,11 @@ export function Company({ authorization }: { authorization: Authorization }): Re
 }
 
 /**
- * The number of serious findings on a row's firm. A row whose findings were not counted must look different from a row
- * with zero findings.
+ * The number of serious findings on a row's firm or container. A row whose findings were not counted must look
+ * different from a row with zero findings.
  */
 export function Findings({
-  row: { findings, read_as, authorization },
+  row: { findings, finding_roles, container, read_as, authorization },
   notPermittedText,
   isIncomplete,
 }: {
@@ -55,14 +57,36 @@ export function Findings({
   isIncomplete: boolean;
 }): ReactElement {
   const t = useText("listCheck");
+  const watchText = useText("watch");
   const format = useFormat();
+  const role = useRolesText()(finding_roles);
   if (typeof findings !== "number") return <small>{t("notCounted")}</small>;
   if (findings === 0 && isIncomplete) return <small>{t("noneOfReceived")}</small>;
   if (findings === 0) return notPermittedText ? <small>{t("noneOfPermitted")}</small> : <>{format.number(0)}</>;
   const identifiers = [read_as, authorization?.identifier].flatMap((it) => (it ? `${it.scheme} ${it.value}` : []));
   const operator = [...new Set(identifiers)].join(",");
   const text = t("findingCount", { count: findings });
-  return <Status tone="ended">{operator ? <Link href={irregularitiesPath(operator)}>{text}</Link> : text}</Status>;
+  const href =
+    container && !authorization
+      ? `/controls?${new URLSearchParams({ identifier: container, finding: "discrepancy" })}`
+      : operator && irregularitiesPath(operator);
+  return (
+    <div className={css.entry}>
+      <Status tone="ended">{href ? <Link href={href}>{text}</Link> : text}</Status>
+      {role && <small>{watchText("inConsignment", { role })}</small>}
+    </div>
+  );
+}
+
+export function Lookouts({ lookouts }: { lookouts: Lookout[] }): ReactElement[] {
+  const t = useText("lookouts");
+  const lookoutText = useLookoutText();
+  return lookouts.map((lookout) => (
+    <div key={lookout.id} className={css.entry}>
+      <Status tone="ended">{t("one")}</Status>
+      <small>{lookoutText(lookout)}</small>
+    </div>
+  ));
 }
 
 /** Returns a function that says why a row is eligible or not. */
@@ -70,7 +94,8 @@ export function useReasonText({ names, unnamed }: CheckResult): (row: Row) => st
   const t = useText("listCheck", "operators");
   const flawText = useFlawText();
   const refusalText = useRefusalText();
-  return ({ reason, withheld, flaw, arrangements, read_as, isRejected, authorization }) => {
+  return ({ reason, withheld, flaw, arrangements, read_as, isRejected, authorization, container }) => {
+    if (container && !authorization) return t("containerChecked", { container });
     if (isRejected && !authorization) return t("rejected");
     if (reason === "due") return t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
     if (reason !== "not-found") return flaw ? flawText(flaw) : refusalText({ reason, withheld });
