@@ -19,6 +19,10 @@ export function useDeclarationWords(): FieldWords {
     const [role = "", part] = field.split("/");
     if (ROLES.includes(role) && (part === "scheme" || part === "value"))
       return t(`operator.${part}`, { role: words.value("/operators/0/role", role) });
+    if (role === "containers") {
+      const container = words.value("/identifiers/0/scheme", "container");
+      return part && part !== "0" ? `${container} ${Number(part) + 1}` : container;
+    }
     const segments = field.replace(/^lines\/0\/(.*?)(\/amount)?$/, "$1").split("/");
     const titles = segments.map((segment, index) => {
       if (isIndex(segment)) return String(Number(segment) + 1);

@@ -86,7 +86,11 @@ impl Group {
         columns: &Arc<[String]>,
         equal_rows: Option<Decision>,
         repeats: &mut Repeats,
+        is_declaration: bool,
     ) -> Result<Record, RefusedRecord> {
+        // Merging loses the values that contradict an earlier row, and a screening needs them.
+        let readable = (is_declaration && (self.trees.len() > 1 || !self.errors.is_empty()))
+            .then(|| Vec::from_iter(self.trees.iter().map(Tree::value)));
         self.keep_gravest_result(columns);
         self.count_merged_amounts_once(columns);
         self.number_lines(equal_rows, &mut repeats.additional_lines);
@@ -132,7 +136,7 @@ impl Group {
         if !self.errors.is_empty() {
             self.errors.sort_by_key(RowError::place);
             let Group { reference, place, lines, errors, .. } = self;
-            let readable = Some(tree.value());
+            let readable = readable.filter(|rows| !rows.is_empty()).map(Value::Array);
             return Err(RefusedRecord { reference, place, lines, errors, readable });
         }
         let mut document = tree.value();

@@ -135,8 +135,8 @@ pub struct RefusedRecord {
     pub lines: Vec<u64>,
     /// The errors, by line.
     pub errors: Vec<RowError>,
-    /// The values that could be read. For a declaration, this is a document without lines, which a
-    /// node can screen but never scores.
+    /// The readable values of a declaration, unless no row is readable. `declarations::read`
+    /// returns them as a document without lines, which a node screens but never scores.
     pub readable: Option<Value>,
 }
 
@@ -327,7 +327,12 @@ impl RecordAssembler {
     }
 
     fn finish(&mut self, group: Group) -> Result<Record, RefusedRecord> {
-        group.finish(&self.columns, self.layout.binding.mapping.equal_rows, &mut self.repeats)
+        group.finish(
+            &self.columns,
+            self.layout.binding.mapping.equal_rows,
+            &mut self.repeats,
+            self.layout.has_declarations,
+        )
     }
 
     fn start_group(&mut self, reference: Option<String>, place: Place) -> Group {

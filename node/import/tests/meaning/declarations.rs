@@ -2,7 +2,10 @@
 
 use std::io::Cursor;
 
-use precinto_import::{Error, RowError, declarations, records::Summary};
+use precinto_import::{
+    Error, RowError, declarations,
+    records::{RefusedRecord, Summary},
+};
 use serde_json::{Value, json};
 
 use crate::{assert_refused, sheets::workbook};
@@ -176,4 +179,49 @@ fn an_operation_is_the_direction_and_a_negative_amount_is_named() {
     let (good, errors, _) = read(text, "currency=BRL");
     assert_eq!(values(&good, "/direction"), json!(["export"]));
     assert_refused(&errors, &[3], "is negative");
+}
+
+/// Returns each declaration's document, or else its readable part.
+fn screened(text: &str) -> Vec<Value> {
+    let defaults = format!("{DEFAULTS} operator_scheme=duns");
+    let defaults = defaults.split(' ').filter_map(|it| it.split_once('='));
+    let defaults = defaults.map(|(key, value)| (key.into(), value.into())).collect();
+    let mapping = toml::from_str("zone = 'UTC'").unwrap();
+    let (all, _) = declarations::read(Cursor::new(text), &mapping, &defaults).unwrap();
+    let document = |outcome: Result<declarations::Declaration, RefusedRecord>| match outcome {
+        Ok(it) => serde_json::from_str(&it.text).unwrap(),
+        Err(refused) => refused.readable.unwrap_or_default(),
+    };
+    all.into_iter().map(document).collect()
+}
+
+#[test]
+fn containers_and_values_that_no_model_reads_never_prevent_a_score() {
+    let all = screened(
+        "Reference,Date,Container No,HS code,Gross weight\n\
+         A,2026-03-14,CSQU3054384,100630,heavy\n\
+         A,2026-03-14,MSKU9070323,080390,10\n",
+    );
+    let container = |number| json!({ "scheme": "container", "value": number });
+    assert_eq!(all[0]["identifiers"], json!([container("CSQU3054384"), container("MSKU9070323")]));
+    assert_eq!(all[0]["lines"][0]["gross_mass"], "heavy");
+    assert!(precinto_records::Declaration::read(all[0].to_string().as_bytes()).is_scorable());
+}
+
+#[test]
+fn a_refused_declaration_keeps_the_firms_and_containers_of_all_its_rows() {
+    let all = screened(
+        "Reference,Date,Exporter,Container,HS code,Net weight\n\
+         A,2026-03-14,100000001,,100630,1\n\
+         A,2026-03-14,100000002,CSQU3054383,100630,2\n\
+         B,2026-03-14,100000003,,100630,x\n\
+         C,2026-03-14,100000004,,100630,1,000\n",
+    );
+    let exporter = |value| json!({ "role": "exporter", "scheme": "duns", "value": value });
+    let operators =
+        json!([[exporter("100000001"), exporter("100000002")], [exporter("100000003")], null]);
+    assert_eq!(values(&all, "/operators"), operators);
+    assert_eq!(values(&all, "/reference"), json!(["A", "B", null]));
+    assert_eq!(values(&all, "/lines"), json!([[], [], null]));
+    assert_eq!(all[0]["identifiers"][0]["value"], "CSQU3054383");
 }

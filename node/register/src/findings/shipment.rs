@@ -40,6 +40,20 @@ impl ConsignmentKey {
         let has_digit = identifier.bytes().any(|it| it.is_ascii_digit());
         has_digit.then_some(ConsignmentKey { scheme, identifier })
     }
+
+    /// Like [`ConsignmentKey::read`], but also finds the containers in a text that has several, or
+    /// that has other characters around a container's number.
+    fn read_all(scheme: ConsignmentScheme, text: &str) -> Vec<ConsignmentKey> {
+        let whole = ConsignmentKey::read(scheme, text);
+        if whole.is_some() || scheme != ConsignmentScheme::Container {
+            return Vec::from_iter(whole);
+        }
+        let chars = Vec::from_iter(text.chars().filter(char::is_ascii_alphanumeric));
+        let bodies = chars
+            .windows(CONTAINER_BODY_CHARS)
+            .filter(|it| it[3].is_ascii_alphabetic() && it[4].is_ascii_digit());
+        bodies.filter_map(|it| ConsignmentKey::read(scheme, &String::from_iter(it))).collect()
+    }
 }
 
 /// Replaces a container number's wrong check digit, or adds the missing one.
@@ -80,12 +94,16 @@ impl Shipment {
             Some((entry["role"].as_str().unwrap_or_default().into(), scheme, identifier))
         };
         let consignment = |entry: &Value| {
-            ConsignmentKey::read(entry["scheme"].as_str()?.parse().ok()?, entry["value"].as_str()?)
+            let scheme = entry["scheme"].as_str()?.parse().ok()?;
+            Some(ConsignmentKey::read_all(scheme, entry["value"].as_str()?))
         };
         let subheading = |it: &Value| Some(it["hs"].as_str()?.get(..6)?.into());
         Shipment {
             operators: array_items(document, "operators").filter_map(operator).collect(),
-            consignments: array_items(document, "identifiers").filter_map(consignment).collect(),
+            consignments: array_items(document, "identifiers")
+                .filter_map(consignment)
+                .flatten()
+                .collect(),
             subheadings: array_items(document, "lines").filter_map(subheading).collect(),
         }
     }
@@ -100,6 +118,15 @@ impl Shipment {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_declared_value_can_hold_several_containers() {
+        for text in ["CSQU3054383 MSKU9070323", "1x csqu 305438-4; MSKU907032 (40HC)"] {
+            let keys = ConsignmentKey::read_all(ConsignmentScheme::Container, text);
+            let numbers = Vec::from_iter(keys.into_iter().map(|it| it.identifier));
+            assert_eq!(numbers, ["CSQU3054383", "MSKU9070323"]);
+        }
+    }
 
     #[test]
     fn only_a_container_is_read_despite_its_check_digit() {

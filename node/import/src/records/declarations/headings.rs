@@ -40,7 +40,7 @@ const OPERATOR_WORDS: [(&str, &str); 2] = [
 
 /// Folded headings of each field. A heading that ends with `?` is a fallback: it counts only if the
 /// table has no other heading for the field.
-const HEADINGS: [(&str, &str); 26] = [
+const HEADINGS: [(&str, &str); 27] = [
     (
         "reference",
         "referencia declarationid declarationno declarationnumber declarationreference numerodedeclaracion \
@@ -102,6 +102,11 @@ const HEADINGS: [(&str, &str); 26] = [
     ("lines/0/preference", "preference preferencia"),
     ("lines/0/duty_rate", "dutyrate"),
     ("place", "locode unlocode"),
+    (
+        "containers/0/number",
+        "containernumber containerno containerid numerodecontenedor numerodoconteiner numerodeconteneur \
+        container? containers? contenedor? contenedores? conteiner? conteineres? conteneur? conteneurs?",
+    ),
 ];
 
 /// Additional spellings of codes, as `(field, code, folded spellings)`.
@@ -118,7 +123,8 @@ const CODE_WORDS: [(&str, &str, &str); 8] = [
 
 /// The declaration schema, extended with one object per operator role, such as `importer`. When the
 /// rows of a declaration are merged, they must agree on an object, so two different importers are
-/// an error. The schema's list `operators` would silently collect both.
+/// an error. The schema's list `operators` would silently collect both. The added list `containers`
+/// spares a table the column that names the scheme of an identifier.
 pub(super) static SHAPE: LazyLock<Shape> = LazyLock::new(|| {
     let mut schema: Value =
         serde_json::from_str(DECLARATION_SCHEMA).expect("the built-in schema is valid JSON");
@@ -128,6 +134,9 @@ pub(super) static SHAPE: LazyLock<Shape> = LazyLock::new(|| {
         schema["properties"][role] =
             json!({ "required": ["scheme", "value"], "properties": properties });
     }
+    let number = json!({ "number": { "$ref": "#/$defs/identifier" } });
+    schema["properties"]["containers"] =
+        json!({ "type": "array", "items": { "type": "object", "properties": number } });
     let mut shape = Shape::read(&schema, &schema);
     *shape.kind_mut("lines/hs").expect("the declaration schema has the field lines/hs") =
         Kind::LeadingHs;

@@ -103,7 +103,8 @@ pub fn read(
 /// Validates a declaration, and maps each validation error to its row and column.
 fn validate(mut record: Record) -> Result<Declaration, RefusedRecord> {
     move_operators_to_list(&mut record.tree);
-    let document = record.tree.value();
+    let mut document = record.tree.value();
+    move_containers_to_identifiers(&mut document);
     let place = record.place;
     let text = document.to_string();
     let reference = record.document["reference"].as_str().map(String::from);
@@ -120,21 +121,49 @@ fn validate(mut record: Record) -> Result<Declaration, RefusedRecord> {
     Err(RefusedRecord { reference, place, lines: record.lines, errors, readable: Some(document) })
 }
 
-/// Converts the readable values of a refused declaration to a document that a node screens. The
-/// document has no lines, because the node must not score what the table failed to state.
-fn screenable_part(mut readable: Value) -> Value {
-    let Some(fields) = readable.as_object_mut() else { return json!({}) };
-    let mut operators =
-        fields.get("operators").and_then(Value::as_array).cloned().unwrap_or_default();
-    for (role, _) in ROLES {
-        if let Some(Value::Object(mut operator)) = fields.remove(role) {
-            operator.insert("role".into(), role.into());
-            operators.push(operator.into());
+/// Moves the table's `containers` into the declaration's `identifiers`.
+fn move_containers_to_identifiers(document: &mut Value) {
+    let containers = document.as_object_mut().and_then(|it| it.remove("containers"));
+    for container in containers.iter().filter_map(Value::as_array).flatten() {
+        let identifier = json!({ "scheme": "container", "value": container["number"] });
+        add_entry(document, "identifiers", identifier);
+    }
+}
+
+/// Adds an entry to a list of an object, unless the list has that entry.
+fn add_entry(document: &mut Value, list: &str, entry: Value) {
+    match &mut document[list] {
+        Value::Array(entries) if entries.contains(&entry) => {}
+        Value::Array(entries) => entries.push(entry),
+        absent => *absent = json!([entry]),
+    }
+}
+
+/// Combines the readable rows of a refused declaration into a document that a node screens. The
+/// document has the operators and identifiers of all rows, even if the rows contradict each other.
+/// It has no lines, because the node must not score what the table failed to state.
+fn screenable_part(readable: Value) -> Value {
+    let rows = match readable {
+        Value::Array(rows) => rows,
+        document => vec![document],
+    };
+    let mut combined = json!({ "lines": [] });
+    for mut row in rows {
+        move_containers_to_identifiers(&mut row);
+        let Value::Object(fields) = row else { continue };
+        for (name, mut value) in fields {
+            if ROLES.iter().any(|(role, _)| *role == name) {
+                value["role"] = name.into();
+                add_entry(&mut combined, "operators", value);
+            } else if ["operators", "identifiers"].contains(&name.as_str()) {
+                let entries = value.as_array().into_iter().flatten();
+                entries.for_each(|it| add_entry(&mut combined, &name, it.clone()));
+            } else if combined.get(&name).is_none() {
+                combined[name] = value;
+            }
         }
     }
-    fields.insert("operators".into(), operators.into());
-    fields.insert("lines".into(), json!([]));
-    readable
+    combined
 }
 
 /// Whether no risk model reads a field, such as `lines/gross_mass`.
@@ -142,6 +171,7 @@ pub(super) fn is_unscored_field(name: &str) -> bool {
     let pointer = match name.split_once('/') {
         Some(("lines", rest)) if !rest.starts_with(char::is_numeric) => format!("/lines/0/{rest}"),
         Some(("operators", _)) => return false,
+        Some(("containers", _)) => return true,
         _ => format!("/{name}"),
     };
     precinto_records::Declaration::is_unscored(&Value::Null, &pointer)
