@@ -12,7 +12,7 @@ use std::{
 
 use precinto_ports::{NodeError, NodePort, RecordsPort, codes};
 use precinto_protocol::{
-    aeo::Scheme,
+    aeo::{DAY_MS, Scheme},
     hash::Hash,
     records::{ConsignmentScheme, RecordId},
 };
@@ -33,6 +33,8 @@ const SECTION: &str = "lookouts";
 
 /// Maximum number of lookouts in one channel.
 pub const MAX_LOOKOUTS: usize = 10_000;
+
+const DEFAULT_DURATION_MS: u64 = 90 * DAY_MS;
 
 /// A lookout as the member store holds it.
 #[derive(Serialize, Deserialize)]
@@ -68,8 +70,9 @@ pub struct NewLookout {
     pub reason: String,
     /// The account that sets the lookout.
     pub author: String,
-    /// The last moment at which the lookout applies.
-    pub until_ms: u64,
+    /// The last moment at which the lookout applies. By default, the lookout lasts 90 days, and a
+    /// renewal never ends earlier than the lookout that it replaces.
+    pub until_ms: Option<u64>,
 }
 
 /// The lookouts in force at one time.
@@ -137,6 +140,8 @@ pub struct Lookouts {
     node: Arc<dyn NodePort>,
     records: Arc<dyn RecordsPort>,
     cache: Mutex<Arc<ActiveLookouts>>,
+    /// Held while a lookout is set, so that concurrent requests replace each other's lookouts.
+    set_lock: Mutex<()>,
 }
 
 impl Lookouts {
@@ -145,7 +150,7 @@ impl Lookouts {
         node: Arc<dyn NodePort>,
         records: Arc<dyn RecordsPort>,
     ) -> Lookouts {
-        Lookouts { store, node, records, cache: Mutex::default() }
+        Lookouts { store, node, records, cache: Mutex::default(), set_lock: Mutex::default() }
     }
 
     /// Returns the lookouts that are in force at `now_ms`, and deletes the expired ones.
@@ -242,10 +247,14 @@ impl Lookouts {
             }
             Target::Container(number) => (ConsignmentScheme::Container.name().to_owned(), number),
         };
+        let _guard = self.set_lock.lock().await;
         let active = self.active(now_ms).await?;
         let replaced = active.all.iter().filter(|it| {
             (&it.scheme, &it.identifier, &it.author) == (&scheme, &identifier, &author)
         });
+        let replaced_ends_ms = replaced.clone().map(|it| it.until_ms);
+        let until_ms = until_ms
+            .unwrap_or_else(|| replaced_ends_ms.fold(now_ms + DEFAULT_DURATION_MS, u64::max));
         let ended = replaced.map(|it| it.id.clone()).collect();
         let note_id = RecordId(random_bytes());
         let note = Note { scheme, identifier, reason };

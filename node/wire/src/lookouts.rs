@@ -50,7 +50,8 @@ pub struct LookoutForm {
     /// The reason: up to 200 characters. Required to set a lookout.
     pub reason: Option<String>,
     /// The end, at most 366 days ahead: a date (its last millisecond in UTC) or an RFC 3339 time.
-    /// Without it, the lookout ends after 90 days.
+    /// Without it, the lookout ends after 90 days, or with the lookout that it replaces if that is
+    /// later.
     pub until: Option<String>,
     /// In place of all other fields: the id of a lookout to end now.
     pub end: Option<String>,

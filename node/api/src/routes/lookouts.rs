@@ -30,7 +30,6 @@ use crate::{
 };
 
 const MAX_REASON_CHARS: usize = 200;
-const DEFAULT_DAYS: u64 = 90;
 const MAX_DAYS: u64 = 366;
 
 /// Lists the member's lookouts.
@@ -125,11 +124,10 @@ fn read_lookout(
     }
     let until_ms = form.until.as_deref().map(read_time).transpose();
     let until_ms = until_ms.map_err(|rule| ApiError::field("until", rule))?;
-    let until_ms = until_ms.unwrap_or(now_ms + DEFAULT_DAYS * DAY_MS);
-    if until_ms <= now_ms {
+    if until_ms.is_some_and(|it| it <= now_ms) {
         return Err(ApiError::field("until", "is in the past"));
     }
-    if until_ms / DAY_MS > now_ms / DAY_MS + MAX_DAYS {
+    if until_ms.is_some_and(|it| it / DAY_MS > now_ms / DAY_MS + MAX_DAYS) {
         return Err(ApiError::field("until", format!("must be at most {MAX_DAYS} days ahead")));
     }
     Ok(NewLookout { target, reason, author: caller.name().into(), until_ms })

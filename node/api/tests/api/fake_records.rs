@@ -446,7 +446,11 @@ impl RecordsPort for FakeRecords {
     }
 
     fn encrypt_note(&self, _: RecordId, text: String) -> PortFuture<'_, Vec<u8>> {
-        Box::pin(async { Ok(text.into_bytes()) })
+        Box::pin(async {
+            // The node can wait for its keys here, so let other requests run.
+            tokio::task::yield_now().await;
+            Ok(text.into_bytes())
+        })
     }
 
     fn decrypt_note(&self, _: RecordId, note: Vec<u8>) -> PortFuture<'_, Option<String>> {

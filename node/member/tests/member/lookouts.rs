@@ -15,7 +15,7 @@ use crate::{screening::*, support::*};
 
 pub(crate) async fn set(fixture: &Fixture, author: &str, target: Target) -> LookoutChange {
     let reason = "Tip about Rosa Quiroga".into();
-    let lookout = NewLookout { target, reason, author: author.into(), until_ms: now_ms() + DAY_MS };
+    let lookout = NewLookout { target, reason, author: author.into(), until_ms: None };
     fixture.member.lookouts.set(lookout, now_ms(), |_| Ok::<_, NodeError>(())).await.unwrap()
 }
 
@@ -69,6 +69,30 @@ async fn an_author_renews_only_the_own_lookout_and_an_end_reaches_the_sibling() 
     assert!(end(&first, &renewed));
     first.synchronize(&second);
     assert!(!screen(&second, with_firm("importer", ALFA)).await.is_flagged());
+}
+
+#[tokio::test]
+async fn a_renewal_is_shorter_only_if_it_states_an_end() {
+    let fixture = start();
+    let now_ms = now_ms();
+    for (days, expected_days) in [(None, 90), (Some(200), 200), (None, 200), (Some(1), 1)] {
+        let until_ms = days.map(|it| now_ms + it * DAY_MS);
+        let lookout = NewLookout {
+            target: firm(ALFA),
+            reason: "Tip".into(),
+            author: "olga".into(),
+            until_ms,
+        };
+        let change = fixture.member.lookouts.set(lookout, now_ms, |_| Ok::<_, NodeError>(())).await;
+        assert_eq!(change.unwrap().lookout.unwrap().until_ms, now_ms + expected_days * DAY_MS);
+    }
+}
+
+#[tokio::test]
+async fn concurrent_requests_of_one_author_leave_one_lookout() {
+    let fixture = start();
+    tokio::join!(set(&fixture, "olga", firm(ALFA)), set(&fixture, "olga", firm(ALFA)));
+    assert_eq!(authors(&fixture).await, ["olga"]);
 }
 
 #[tokio::test]

@@ -88,7 +88,8 @@ async fn handle_for_unit(
         let of_partner = notices.results.iter().find(|it| it.id == *id).map(results::dismissal);
         let own = || notices.own_findings.iter().find(|it| it.result.id == *id).map(own_dismissal);
         of_partner.or_else(own).ok_or_else(|| {
-            let hint = "take the id from `precinto aeo changes`, and pass the same --limit";
+            let hint = "the result may be handled already. Take the id from `precinto aeo changes`, \
+                        and pass the same --limit";
             Failure::failed("unknown-record", format!("no listed result has the id {id:?}"), hint)
         })
     };
