@@ -43,6 +43,7 @@ mod process;
 mod request;
 mod restart;
 mod scale;
+mod screening;
 mod suite;
 mod wire;
 
@@ -176,6 +177,13 @@ enum Command {
         /// Control results of all members together
         #[arg(long, default_value_t = 100_000)]
         results: usize,
+    },
+    /// Measure the delay from a partner's seizure to its first flag, and the time that screening
+    /// adds to scoring
+    Screening {
+        /// Control results of both members together
+        #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(2_000..))]
+        results: u32,
     },
     /// Measure the response times of the explorer's searches, lists and list checks
     Explorer {
@@ -327,6 +335,7 @@ async fn main() -> anyhow::Result<()> {
             print_progress(format_args!("{}", figures.table()))?;
             serde_json::to_value(figures)?
         }
+        Command::Screening { results } => screening::measure(*results as usize).await?,
         Command::Explorer { records } => {
             serde_json::to_value(explorer::measure(*records as usize).await?)?
         }
