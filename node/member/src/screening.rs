@@ -160,7 +160,6 @@ impl Member {
         suspects_of: impl Fn(I, &LinkSnapshot<'_>) -> Suspects,
         mut summarize: impl FnMut(Matches) -> T,
     ) -> Result<Screened<T>, NodeError> {
-        let removals = self.extender.recorded_removals().await?;
         let screen_all = |snapshot: &LinkSnapshot<'_>| {
             snapshot.lookouts.check_readable()?;
             let screen = |item| {
@@ -174,7 +173,7 @@ impl Member {
             Ok::<_, NodeError>((results, snapshot.findings.incomplete_owners(), height))
         };
         let (results, incomplete_owners, height) =
-            self.findings.with_links_under(removals, max_wait, screen_all).await??;
+            self.findings.with_links_for_screening(max_wait, screen_all).await??;
         let gaps = self.findings.omitted_owners(true, incomplete_owners).await?;
         Ok(Screened { results, gaps, height })
     }

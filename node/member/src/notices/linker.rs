@@ -100,15 +100,24 @@ impl FindingLinker {
         max_wait: Duration,
         read: impl FnOnce(&LinkSnapshot<'_>) -> T,
     ) -> Result<T, NodeError> {
-        self.with_links_under(self.extender.removals().await?, max_wait, read).await
+        self.read_links(self.extender.removals().await?, max_wait, true, read).await
     }
 
-    /// Like [`FindingLinker::with_links`], but with the caller's `removals`. This method never
-    /// records an extension on the ledger.
-    pub(crate) async fn with_links_under<T>(
+    /// Like [`FindingLinker::with_links`], for a screening. This method never records an extension
+    /// on the ledger, and omits the work that only the feed needs.
+    pub(crate) async fn with_links_for_screening<T>(
+        &self,
+        max_wait: Duration,
+        read: impl FnOnce(&LinkSnapshot<'_>) -> T,
+    ) -> Result<T, NodeError> {
+        self.read_links(self.extender.recorded_removals().await?, max_wait, false, read).await
+    }
+
+    async fn read_links<T>(
         &self,
         removals: Removals,
         max_wait: Duration,
+        updates_concerns: bool,
         read: impl FnOnce(&LinkSnapshot<'_>) -> T,
     ) -> Result<T, NodeError> {
         let party = self.node.member();
@@ -131,6 +140,10 @@ impl FindingLinker {
         let mut links = self.links.lock();
         links.set_lookouts(&lookouts.targets, &party);
         links.update(&findings, &checker, &party, time_ms);
+        if updates_concerns {
+            let view = View { register: &register, removals: &removals, party: &party, now };
+            links.update_ended_authorizations(&view);
+        }
         Ok(read(&LinkSnapshot {
             links: &links,
             findings: &findings,

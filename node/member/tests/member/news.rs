@@ -130,6 +130,17 @@ async fn a_finding_changes_in_the_feed_when_it_stops_being_news() {
 }
 
 #[tokio::test]
+async fn a_finding_changes_in_the_feed_when_the_own_authorization_ends() {
+    let fixture = start_with_aeos();
+    file(&fixture, 1, &document("minor", &[OWN_AEO]));
+    let (selected, sequence) = feed(&fixture, &[], 0).await;
+    assert_eq!((selected, sequence), (vec![(1, true)], 1));
+    change_status("withdraw", (UY, "UY-1", OWN_AEO.tag()), None);
+    assert_eq!(feed(&fixture, &[], sequence).await.0, [(1, false)]);
+    assert!(listed(&fixture).await.is_empty());
+}
+
+#[tokio::test]
 async fn a_lookout_makes_a_minor_finding_a_concern_while_it_lasts() {
     let fixture = start_with_aeos();
     file(&fixture, 1, &document("minor", &[GAMMA]));

@@ -8,7 +8,12 @@ use std::{
     sync::Arc,
 };
 
-use precinto_protocol::{aeo::verdict::Inquiry, hash::Hash, identity::MemberId, records::RecordId};
+use precinto_protocol::{
+    aeo::{AsOf, verdict::Inquiry},
+    hash::Hash,
+    identity::MemberId,
+    records::RecordId,
+};
 
 use super::{
     ConsignmentKey, Finding, FindingKey, Findings, NOTIFICATION_PERIOD_MS, Revision, Shipment,
@@ -48,6 +53,12 @@ impl LinkedFinding {
     /// Whether any firm in the finding has one of `tags`.
     pub fn mentions_any(&self, tags: &BTreeSet<Hash>) -> bool {
         self.tags().any(|it| tags.contains(it))
+    }
+
+    /// Returns the numbers of the authorizations of `party` in a partner's finding.
+    fn own_numbers(&self, party: &str) -> impl Iterator<Item = &String> {
+        let own = self.authorizations.iter().filter(move |it| it.member == party);
+        own.filter(move |_| self.finding.key.0 != party).map(|it| &it.number)
     }
 
     /// Returns the roles in which the finding names the firm that has `tags`.
@@ -136,10 +147,16 @@ pub struct FindingLinks {
     /// The partners' findings that are news, ordered by [`LinkedFinding::news_until_ms`].
     news: BTreeSet<(u64, FindingKey)>,
     pub(super) lookouts: Arc<LookoutTargets>,
+    /// The partners' findings, by the numbers of the member's authorizations that they name.
+    by_own_number: BTreeSet<(String, FindingKey)>,
+    /// Those numbers whose authorizations have ended.
+    ended_numbers: BTreeSet<String>,
+    /// The times and the last sequence number at which `ended_numbers` was computed.
+    ended_as_of: Option<(AsOf, u64)>,
     /// The changes of the partners' findings and revisions.
     content_journal: Journal<FindingKey>,
-    /// Like `content_journal`, but a finding also changes when it stops being news, and when a
-    /// lookout on it begins or ends.
+    /// Like `content_journal`, but a finding also changes when it stops being news, when a
+    /// lookout on it begins or ends, and when one of the member's authorizations in it ends.
     journal: Journal<FindingKey>,
     /// The sequence number of the last change in [`Findings`] that this index includes.
     applied_sequence: u64,
@@ -203,6 +220,24 @@ impl FindingLinks {
         }
     }
 
+    /// Records a change of each finding in which one of the member's authorizations has ended or
+    /// resumed, because that changes the finding's concerns. Only the feed needs these changes.
+    pub fn update_ended_authorizations(&mut self, view: &View<'_>) {
+        if self.ended_as_of == Some((view.now, self.last_sequence())) {
+            return;
+        }
+        let mut numbers = Vec::from_iter(self.by_own_number.iter().map(|(number, _)| number));
+        numbers.dedup();
+        let ended = numbers.into_iter().filter(|it| !view.monitors_own(it)).cloned().collect();
+        let previous = std::mem::replace(&mut self.ended_numbers, ended);
+        let changed = previous.symmetric_difference(&self.ended_numbers);
+        let keys = changed.flat_map(|it| indexed_keys(&self.by_own_number, it)).cloned();
+        for key in Vec::from_iter(keys) {
+            self.record_state(&key, view.party);
+        }
+        self.ended_as_of = Some((view.now, self.last_sequence()));
+    }
+
     /// Returns the keys of the findings that name one of the firms or consignments.
     pub(super) fn keys_naming<'t>(
         &self,
@@ -220,8 +255,10 @@ impl FindingLinks {
 
     /// Updates a result's entry in `journal`.
     fn record_state(&mut self, key: &FindingKey, party: &str) {
-        let standing =
-            self.all.get(key).map(|it| (self.is_news(it, party), self.lookouts.covers(it)));
+        let standing = self.all.get(key).map(|linked| {
+            let is_monitored = linked.own_numbers(party).any(|it| !self.ended_numbers.contains(it));
+            (self.is_news(linked, party), self.lookouts.covers(linked), is_monitored)
+        });
         let content = self.content_journal.content(key);
         self.journal.set(key.clone(), content.map(|it| fingerprint(&(it, standing))));
     }
@@ -234,6 +271,7 @@ impl FindingLinks {
         self.serious_by_firm.extend(serious_tags.map(|it| (*it, control_ms, key.clone())));
         self.by_consignment
             .extend(shipment.consignments.iter().map(|it| (it.clone(), key.clone())));
+        self.by_own_number.extend(linked.own_numbers(party).map(|it| (it.clone(), key.clone())));
         let news_until_ms = linked.news_until_ms(party);
         if key.0 != party && news_until_ms >= now_ms {
             self.news.insert((news_until_ms, key.clone()));
@@ -256,6 +294,9 @@ impl FindingLinks {
         self.of_general_interest.remove(&(linked.finding.recorded_ms, key.clone()));
         self.own_serious.remove(&(linked.finding.recorded_ms, key.clone()));
         self.news.remove(&(linked.news_until_ms(party), key.clone()));
+        for number in linked.own_numbers(party) {
+            self.by_own_number.remove(&(number.clone(), key.clone()));
+        }
         for tag in linked.tags() {
             self.by_firm.remove(&(*tag, key.clone()));
             self.serious_by_firm.remove(&(*tag, linked.finding.latest_control_ms(), key.clone()));
@@ -276,8 +317,8 @@ impl FindingLinks {
         self.content_journal.is_new(key)
     }
 
-    /// Like [`FindingLinks::is_new`], but also false once the finding has stopped being news, or a
-    /// lookout on it has begun or ended.
+    /// Like [`FindingLinks::is_new`], but also false once the finding has stopped being news, or
+    /// its concerns have changed.
     pub fn has_first_state(&self, key: &FindingKey) -> bool {
         self.journal.is_new(key)
     }

@@ -308,10 +308,14 @@ impl View<'_> {
     /// Whether the member issued the authorization, and it has not ended. An issuer does not
     /// monitor former holders.
     pub fn monitors(&self, named: &NamedAuthorization) -> bool {
-        let has_not_ended =
-            |it| matches!(it, Standing::Valid | Standing::Suspended | Standing::NotYetValid);
-        let authorization = || self.register.authorization(&named.member, &named.number, self.now);
-        named.member == self.party && authorization().is_some_and(|it| has_not_ended(it.standing))
+        named.member == self.party && self.monitors_own(&named.number)
+    }
+
+    /// Whether the member's authorization with this number has not ended.
+    pub(super) fn monitors_own(&self, number: &str) -> bool {
+        self.register.authorization(self.party, number, self.now).is_some_and(|it| {
+            matches!(it.standing, Standing::Valid | Standing::Suspended | Standing::NotYetValid)
+        })
     }
 
     /// Returns the time at which the member recorded a suspension, revocation or annulment of the
