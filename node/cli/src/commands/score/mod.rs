@@ -187,6 +187,10 @@ impl ScoreArgs {
         }
         if self.screening.as_deref() == Some(REQUIRED) {
             outcomes.append(&mut omitted_flags);
+            for outcome in outcomes.iter().filter(|it| it.screening.is_none()) {
+                let place = outcome.place();
+                output::notice(format_args!("line {place} is unreadable, so it was not screened"));
+            }
         }
         if let Some(file) = &self.output {
             outcome::write_table(&outcomes, &warnings, file)?;
