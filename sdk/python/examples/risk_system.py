@@ -4,7 +4,8 @@
 
     select DECLARATIONS.jsonl    screens and scores each declaration, and prints the decisions
     file REFERENCE RESULT.json   files the control result of a selected declaration
-    follow [--once]              screens a declaration again when a finding that flagged it changes
+    follow [--once]              screens a declaration again when a finding that flagged it changes, and
+                                 prints the decision if its reason or its findings are different
 
 Each decision is one line of JSON. Its `selection` is null if the consignment can be released. An SQLite
 file holds the declarations that await their control, their flags, and the cursor of the feed.
@@ -16,7 +17,7 @@ import argparse
 import json
 import sqlite3
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
@@ -24,6 +25,7 @@ from typing import Any
 from precinto import Client, PrecintoError
 from precinto.analytics import ScreenedDeclaration
 from precinto.feed import FindingItem, Gone, RecordItem, Reset
+from precinto.records import Fault
 
 Json = dict[str, Any]
 
@@ -70,6 +72,11 @@ def changed_result(item: object) -> tuple[str, str] | None:
     return None
 
 
+def describe(faults: Iterable[Fault]) -> list[str]:
+    """Returns a line of text for each validation error or warning."""
+    return [f"{it.pointer}: {it.hint}" if it.pointer else it.hint for it in faults]
+
+
 class RiskSystem:
     """The decisions of one administration."""
 
@@ -99,12 +106,14 @@ class RiskSystem:
             if flag and document["selection"]["reason"] == "intelligence":
                 document["prompted_by"] = {"member": flag[0], "id": flag[1]}
             # Filing the same document again changes nothing, so a crash before the commit does no harm.
-            (filing,) = self._client.control_results.file([document])
+            # With `complete`, the node fills in `entered`, `hs_edition` and `author.pseudonym` if needed.
+            (filing,) = self._client.control_results.file_each([document], complete=True)
             if filing.outcome not in ("filed", "unchanged", "proposed"):
-                raise ValueError(
-                    f"the result is not filed: {filing.error or filing.faults or filing.outcome}"
-                )
+                causes = describe(filing.faults) or [str(filing.error or filing.outcome)]
+                raise ValueError("\n  ".join(["the result is not filed:", *causes]))
             self._database.execute("DELETE FROM selected WHERE reference = ?", (reference,))
+        for warning in describe(filing.warnings):
+            print(f"warning: {warning}", file=sys.stderr)
         print(json.dumps({"reference": reference, "outcome": filing.outcome, "id": filing.id}))
 
     def follow(self, wait: float) -> None:
@@ -122,16 +131,19 @@ class RiskSystem:
                         query = "SELECT reference FROM flags WHERE member = ? AND id = ?"
                         references.update(self._column(query, *key))
                 query = "SELECT declaration FROM selected WHERE reference = ?"
-                self._decide([json.loads(self._column(query, it)[0]) for it in sorted(references)])
+                declarations = [json.loads(self._column(query, it)[0]) for it in sorted(references)]
+                self._decide(declarations, only_changes=True)
                 self._database.execute("REPLACE INTO feed VALUES (1, ?)", (page.next,))
 
-    def _decide(self, declarations: list[Json]) -> None:
+    def _decide(self, declarations: list[Json], *, only_changes: bool = False) -> None:
         results = self._client.analytics.screen(declarations, reasons=0, random_share=self._random_share)
         incomplete: set[str] = set()
         for declaration, result in zip(declarations, results, strict=True):
             screening = result.screening
             incomplete.update(screening.findings_incomplete)
             selection = selection_of(result, self._threshold)
+            if only_changes and selection and self._is_stored(result, selection):
+                continue
             self._database.execute("DELETE FROM selected WHERE reference = ?", (result.reference,))
             if selection and result.reference:
                 row = (result.reference, json.dumps(declaration), json.dumps(selection))
@@ -144,12 +156,20 @@ class RiskSystem:
                 "findings": [f"{it.member}/{it.id}" for it in screening.findings],
                 "lookouts": [it.reason for it in screening.lookouts],
                 "withheld": screening.withheld,
-                "errors": [f"{it.pointer}: {it.hint}" for it in result.faults + result.invalid_values],
+                "errors": describe(result.faults + result.invalid_values),
             }
             print(json.dumps(decision), flush=True)
         if incomplete:
             owners = ", ".join(sorted(incomplete))
             print(f"warning: flags may be missing: the node lacks findings of {owners}", file=sys.stderr)
+
+    def _is_stored(self, result: ScreenedDeclaration, selection: Json) -> bool:
+        """Whether the declaration already awaits a control for this reason, with the same findings."""
+        reference = result.reference or ""
+        selections = self._column("SELECT selection FROM selected WHERE reference = ?", reference)
+        flags = self._database.execute("SELECT member, id FROM flags WHERE reference = ?", (reference,))
+        has_same_flags = set(flags) == {(it.member, it.id) for it in result.screening.findings}
+        return has_same_flags and [json.loads(it)["reason"] for it in selections] == [selection["reason"]]
 
     @contextmanager
     def _transaction(self) -> Iterator[None]:

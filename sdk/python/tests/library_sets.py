@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from dataclasses import dataclass
 from pathlib import Path
 
 import PIL.Image
 
+from conveyance_data import OF_A_SCAN, TRACES
 from library_data import ANA, LABELS, Document, attach, box, marked, noise, polygon, scan
 from network import ROOT
 from precinto import Client
@@ -46,6 +48,13 @@ class Built:
         digests = {str(it.relative_to(self.directory)): sha256(it) for it in found}
         assert sorted(digests.items()) == sorted((it["file"], it["sha256"]) for it in listed)
 
+    def check_no_conveyances(self) -> None:
+        """No file of the set has a plate, a vessel, a seal number or a transport document."""
+        for path in filter(Path.is_file, self.directory.rglob("*")):
+            # A digest can contain any run of digits.
+            content = re.sub(rb"[0-9a-f]{32,}", b"", path.read_bytes().lower())
+            assert [it for it in TRACES if it.encode() in content] == [], path
+
 
 def sha256(path: Path) -> str:
     return hashlib.sha256(path.read_bytes()).hexdigest()
@@ -72,11 +81,13 @@ def brazilian_scans(client: Client) -> list[Document]:
         contested["annotations"][position] |= {"label": label, "review": "proposed"}
     spectrum = ROOT / "schemas/records/reference-data/examples/good/raman-spectrum.json"
     return [
-        two("views", **marked((0, PISTOL, SQUARE), (1, BRICKS, TRIANGLE), (1, PISTOL, SQUARE))),
+        two(
+            "views", **OF_A_SCAN, **marked((0, PISTOL, SQUARE), (1, BRICKS, TRIANGLE), (1, PISTOL, SQUARE))
+        ),
         two("contested", **contested),
         two("half", **ONE_PISTOL),
         one("clean"),
-        one("unknown", goods={}),
+        one("unknown", goods={}, **OF_A_SCAN),
         one("unmarked", goods={"irregularities": ["drugs"]}),
         one("proposed", **marked((0, PISTOL, SQUARE), authors=(ANA,))),
         one("raw", {"format": "raw"}),

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from conveyance_data import OF_A_RESULT
 from mail import free_port, running_receiver, running_relay
 from network import NODES, ROOT, Network, eventually
 from precinto import AeoType, Certification, Change, Client, MraTerms, PrecintoError, Role
@@ -247,6 +248,65 @@ def test_every_call_shows_a_seizure_and_a_lookout(network: Network, seizure_id: 
             analytics.end_lookout(lookout.id)
 
 
+@pytest.mark.usefixtures("seizure_id")
+def test_every_call_knows_plates_and_vessels(network: Network) -> None:
+    asked = [
+        declaration("TRUCK", vehicles=[{"plate": "SBA 1234"}]),
+        declaration("SHIP", vessels=[{"imo": "9074729"}]),
+        declaration("WANTED", vehicles=[{"plate": "abc1d23", "country": "BR"}], vessels=[{"name": "ANA"}]),
+    ]
+    asked = [{name: value for name, value in it.items() if value} for it in asked]
+    with network.client(BRAZIL, "supervisor") as brazil:
+        analytics = brazil.analytics
+        document = seizure("S-3", "TGHU8798321", operator("seller", "FRUIT3")) | OF_A_RESULT
+        with network.client(BRAZIL) as officer:
+            (filing,) = officer.control_results.file([document])
+        assert [(it.code, "uy-dna" in it.hint) for it in filing.warnings] == [("schema-not-accepted", True)]
+        plate = analytics.set_lookout("plate", "ABC-1D23", "Tip 8", country="BR")
+        vessel = analytics.set_lookout("vessel", "Ana", "Tip 9")
+        assert (plate.identifier, plate.country, vessel.country) == ("ABC1D23", "BR", None)
+        eventually("the flag", lambda: next(analytics.screen(asked)).screening.flagged)
+
+        truck, ship, wanted = (it.screening for it in analytics.screen(asked))
+        assert [(it.id, it.matched) for it in truck.findings] == [(filing.id, ("plate", "subheading"))]
+        assert (ship.flagged, [it.matched for it in ship.related]) == (False, [("subheading", "vessel")])
+        assert {it.matched for it in wanted.lookouts} == {("plate",), ("vessel",)}
+        for identifier in (("vessel", "msc gulsun"), ("seal", "00ml4417"), ("name", "ACME SA")):
+            assert [it.id for it in brazil.control_results.find(identifier=identifier)] == [filing.id]
+
+        checked = brazil.register.check(["plate SBA 1234", "abc 1d23"], findings=True)
+        assert [(it.findings, it.lookouts) for it in checked.rows] == [(1, ()), (0, (plate,))]
+        cells = checked.frame()[["conveyance_kind", "conveyance"]].to_numpy().tolist()
+        assert cells == [["plate", "SBA1234"], ["plate", "ABC1D23"]]
+        for it in (plate, vessel):
+            analytics.end_lookout(it.id)
+        brazil.control_results.withdraw(filing.id, "mistake")
+
+
+@pytest.mark.usefixtures("seizure_id")
+def test_a_risk_system_files_the_result_of_its_guide(
+    network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    main = runpy.run_path(str(EXAMPLES / "risk_system.py"))["main"]
+    options = ["--node", network.url(BRAZIL), "--token-file", str(network.token_file(BRAZIL))]
+    options += ["--database", str(tmp_path / "risk.sqlite"), "--random-share", "1"]
+
+    def system(document: object, *arguments: str) -> tuple[int, str, str]:
+        (tmp_path / "input").write_text(json.dumps(document))
+        return main([*options, *arguments, str(tmp_path / "input")]), *capsys.readouterr()
+
+    guide = (ROOT / "docs/guides/connect-risk-system.md").read_text()
+    clean = json.loads(guide.partition("```json")[2].partition("```")[0])
+    for outcome in ("filed", "unchanged"):
+        assert system(declaration("D1", operator("exporter", "OTHER3")), "select")[0] == 0
+        status, _, errors = system(clean | {"result": "Z9"}, "file", "D1")
+        assert (status, errors.startswith("error: the result is not filed:\n  /result: ")) == (1, True)
+        status, shown, errors = system(clean, "file", "D1")
+        assert (status, json.loads(shown)["outcome"]) == (0, outcome)
+        # The agreement with Uruguay names no schema that has plates.
+        assert outcome == "unchanged" or errors.startswith("warning: ")
+
+
 def test_a_risk_system_and_a_duty_officer(
     network: Network, seizure_id: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -314,7 +374,7 @@ def test_a_risk_system_and_a_duty_officer(
             assert system("select", saved(declaration("D6", stranger)))["D6"]["findings"] == [
                 f"br-rfb/{own}"
             ]
-            assert reasons("follow", "--once") == {"D6": "intelligence"}
+            assert reasons("follow", "--once") == {}
 
             # A new webhook begins with a reset, and repeats the finding to a restarted receiver.
             webhook = add_webhook()

@@ -16,6 +16,7 @@ import openpyxl
 import pandas as pd
 import pytest
 
+from conveyance_data import OF_A_RESULT
 from precinto import ControlResult, Finding, WithdrawalReason
 from precinto.frames import control_results_frame
 from precinto.records import Category, Purpose, Sharing, TableError, read_export, read_table, write_export
@@ -61,7 +62,7 @@ def test_new_columns_follow_the_published_ones() -> None:
 
 def test_every_field_but_private_notes_reaches_the_table() -> None:
     """Changes each field of the schema in turn, and expects another table."""
-    schema = json.loads((SCHEMAS / "control-result/2.json").read_text())
+    schema = json.loads((SCHEMAS / "control-result/3.json").read_text())
     line = schema["$defs"]["declared_line"]["properties"]["checked"]["properties"]
     places = {it for it, _ in kinds(schema, schema)}
     places |= {f"lines/0/checked/{it}/{part}" for it in line for part in ("verdict", "found")}
@@ -76,10 +77,10 @@ def test_every_field_but_private_notes_reaches_the_table() -> None:
         "verdict": "wrong",
         "line": 7,
     }
-    before = filled(SEIZURE)
+    before = filled(with_fields(**OF_A_RESULT))
     unused = set()
     for place in places:
-        document = {**copy.deepcopy(COCAINE), "photos": [{}]}
+        document = {**copy.deepcopy(COCAINE | OF_A_RESULT), "photos": [{}]}
         *parents, last = (int(it) if it.isdecimal() else it for it in place.split("/"))
         at: Any = document
         for name in parents:

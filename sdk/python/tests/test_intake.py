@@ -21,6 +21,7 @@ import httpx
 import PIL.Image
 import pytest
 
+from conveyance_data import AS_A_LIST, OF_A_SCAN
 from intake_data import coco, corner, save, write
 from library_data import (
     ANA,
@@ -274,6 +275,22 @@ def test_a_list_is_checked_against_the_files(file: File, tmp_path: Path) -> None
     assert run.records["copy.png"]["identifiers"] == [{"scheme": "container", "value": "CSQU 305438-3"}]
     for problem in ("several images have this name", "has no row", "check digit", "are the same file"):
         assert problem in run.err
+
+
+def test_a_scan_keeps_the_vehicles_of_its_list(file: File, labelled: Network, tmp_path: Path) -> None:
+    save(tmp_path, "truck.png")
+    options = (*CAPTURED, "--without-annotations", "unknown", "--correct")
+    with_list = (*options, "--list", write(tmp_path, "list.csv", AS_A_LIST.replace("9074729", "9074728")))
+    assert "[check-digit]" in file(*with_list).err
+    write(tmp_path, "list.csv", AS_A_LIST)
+    run = file(*with_list)
+    assert (run.status, run.err.count("[schema-not-accepted]"), "pe-sunat" in run.err) == (0, 1, True)
+    with labelled.client(1) as officer:
+        officer.library.annotate(run.ids["truck.png"], 1, [])
+        (found,) = officer.reference_data.find(identifier=("plate", "SBA 1234"))
+    assert (found.version, file(*with_list).outcomes) == (2, {"truck.png": "present"})
+    record = file(*options, "--licence", "open").records["truck.png"]
+    assert (record["licence"], {it: record[it] for it in OF_A_SCAN}) == ({"use": "open"}, OF_A_SCAN)
 
 
 def test_a_list_is_read_as_spreadsheets_save_it(file: File, tmp_path: Path) -> None:
@@ -570,3 +587,7 @@ def test_an_older_schema_gets_scans_without_the_new_fields(
     run = file(*CAPTURED, "--without-annotations", "clean", "--reviewed")
     assert (run.status, {"file_name", "answers"} & run.records["old.png"].keys()) == (0, set())
     assert ("get no file names" in run.err, "count as not examined" in run.err) == (True, True)
+    (tmp_path / "in/old.png").unlink()
+    save(tmp_path, "truck.png")
+    run = file(*CAPTURED, "--without-annotations", "clean", "--list", write(tmp_path, "l.csv", AS_A_LIST))
+    assert (run.records, "under the schema reference-data/4" in run.err) == ({}, True)

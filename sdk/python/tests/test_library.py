@@ -21,6 +21,7 @@ import PIL.Image
 import pytest
 from pycocotools.coco import COCO
 
+from conveyance_data import OF_A_SCAN
 from library_data import (
     ANA,
     LABELS,
@@ -59,7 +60,7 @@ def library(network: Network) -> None:
     publish_labels(network, ["gun", *LABELS], "old", date(2019, 1, 1))
     publish_labels(network, LABELS, "2026-1", date(2020, 1, 1))
     agree(network, "a-watch", ["uy-dna", "br-rfb", "cl-sna"], "--purpose", "operator-training")
-    agree(network, "pool", ["uy-dna", "br-rfb"], *TRAINING)
+    agree(network, "pool", ["uy-dna", "br-rfb"], *TRAINING, "--schema", "reference-data/4")
     with (
         network.client(BRAZIL) as brazil,
         network.client(URUGUAY) as uruguay,
@@ -68,9 +69,8 @@ def library(network: Network) -> None:
         file(brazil, brazilian_scans(brazil))
         file(chile, [scan("unshared", [attach(chile, noise("unshared"))])])
         research = scan("research", [attach(uruguay, noise("research"))], licence={"use": "research"})
-        file(
-            uruguay, [research, scan("own", [attach(uruguay, noise("own"))], **marked((0, PALLET, SQUARE)))]
-        )
+        own = scan("own", [attach(uruguay, noise("own"))], **OF_A_SCAN, **marked((0, PALLET, SQUARE)))
+        file(uruguay, [research, own])
     settle(network)
 
 
@@ -91,7 +91,9 @@ def build_command(network: Network, tmp_path: Path, capsys: pytest.CaptureFixtur
         status = main(
             ["build", str(tmp_path / name), "--format", output, *options, *connection(network, node)]
         )
-        return Built(status, *capsys.readouterr(), tmp_path / name)
+        built = Built(status, *capsys.readouterr(), tmp_path / name)
+        built.check_no_conveyances()
+        return built
 
     return build
 
@@ -198,9 +200,13 @@ def test_a_yolo_set_equals_the_export_of_each_record(
     views = built.records["views"]
     with network.client(URUGUAY) as client:
         document = client.library.scan(views["id"], member="br-rfb").record.document
+    assert {it: document[it] for it in OF_A_SCAN} == OF_A_SCAN
     (tmp_path / "record.json").write_text(json.dumps(document))
     taxonomy = ["--taxonomy", str(network.directory.parent / "labels.csv")]
     assert convert(["to-yolo", str(tmp_path / "record.json"), str(tmp_path / "export"), *taxonomy]) == 0
+    for verb in ("to-voc", "to-coco"):
+        assert convert([verb, str(tmp_path / "record.json"), f"{tmp_path}/export/{verb}", "--boxes"]) == 0
+    Built(0, "", "", tmp_path / "export").check_no_conveyances()
     for position, image in enumerate(views["images"]):
         assert (
             labels("views", position)

@@ -13,18 +13,20 @@ from pathlib import Path
 import pandas as pd
 import pytest
 
+from conveyance_data import OF_A_RESULT
 from network import NODES, ROOT
 from precinto.records import read_export, write_export
 from precinto.records.__main__ import main
 from precinto.records.provenance import write_proofs
 from precinto.verify import commitments, verify_disclosure
 from test_exports import catch_up, file, propose, supervise
-from test_records import COCAINE, DISMISSED, example
+from test_records import COCAINE, DISMISSED, cells_of, example
 
 URUGUAY, BRAZIL, PERU, _ = NODES.values()
 RELEASED = Path(__file__).parent / "data/8103445"
 
 CLEARED = example("control-result/examples/good/found-after-clearance")
+TRUCK = DISMISSED | OF_A_RESULT
 ODD_TEXTS = ("=1+2;'@a|b\\", " NA\r\nñ ")
 MANY_LINES = {
     **CLEARED,
@@ -47,7 +49,7 @@ LEDGER = {
 @pytest.fixture(scope="module", name="ids")
 def filed_results(network):
     """Results of Uruguay, by reference. Brazil receives them without most fields."""
-    documents = {"drugs": COCAINE, "many": MANY_LINES, "none": DISMISSED, "wrong": COCAINE, "gone": COCAINE}
+    documents = {"drugs": COCAINE, "many": MANY_LINES, "none": TRUCK, "wrong": COCAINE, "gone": COCAINE}
     ids = {name: file(network, URUGUAY, name, like=it)[0] for name, it in documents.items()}
     for name, reason in (("wrong", "mistake"), ("gone", "rights")):
         supervise(network, "uy-dna", "record", "withdraw", "control-result", ids[name], "--reason", reason)
@@ -148,6 +150,27 @@ def test_every_emptied_cell_is_reported(command):
         status, _, errors = command.verify("t.csv")
         problem = "(empty) does not exist" if name == "line" else "is (empty), but "
         assert (status, errors.startswith(f"row 2: {name} {problem}")) == (1, True), errors
+
+
+def test_a_result_is_found_by_its_plate_and_withheld_plates_are_empty(command):
+    command.export("t.csv", "--identifier", "plate", "SBA 1234", "--state", "state.json")
+    (row,) = load()
+    assert (row["plate"], row["partial"]) == ("sba-1234|QTR 77Z9", "False")
+    assert list(row)[list(row).index("author") :][:3] == ["author", "cause", "plate"]
+    save([{**row, "plate": "sba-1234"}])
+    assert "but the proofs have sba-1234|QTR 77Z9" in command.verify("t.csv")[2]
+    command.export("t.csv", "--reference", "none", node=BRAZIL)
+    assert [(it["plate"], it["partial"]) for it in load()] == [("", "True")]
+
+
+def test_an_export_of_release_0_6_lacks_no_column(command):
+    command.export("t.csv", "--reference", "drugs")
+    (row,) = load()
+    save([dict(list(row.items())[: list(row).index("plate")])])
+    assert "does not have: plate, " in command.verify("t.csv")[1]
+    save_manifest({"format": "precinto/table-proofs/2", "lines": False}, manifest()[1])
+    status, shown, _ = command.verify("t.csv")
+    assert (status, "does not have" in shown) == (0, False)
 
 
 def test_all_differences_of_a_row_are_named(command):
@@ -304,6 +327,21 @@ def test_a_later_version_in_the_proofs_is_named(command, network):
     status, shown, _ = command.verify("t.csv")
     assert (status, "by a later version in the proofs: row 2\n" in shown) == (0, True)
     assert "proofs of format 1" in shown
+
+
+def test_a_table_of_whole_results_keeps_plates_and_its_import_warns_once(command, network):
+    at = ["--node", network.url(BRAZIL), "--token-file", network.token_file(BRAZIL)]
+    pd.DataFrame([cells_of(TRUCK)]).to_parquet("in.parquet")
+    status, _, errors = command.run("import", "control-result", "in.parquet", *at)
+    assert (status, errors.count("row 2: warning: no agreement"), "uy-dna" in errors) == (0, 1, True), (
+        errors
+    )
+    assert command.run("export", "t.xlsx", "--records", *at)[0] == 0
+    done = network.run("--at", "br-rfb", "record", "import", "control-result", "t.xlsx")
+    assert done.returncode == 0, done.stderr
+    with network.client(BRAZIL) as brazil:
+        (own,) = brazil.control_results.find(member="br-rfb")
+    assert (own.version, own.document) == (1, TRUCK)
 
 
 @pytest.mark.parametrize("table", ["results.parquet", "lines.csv"])

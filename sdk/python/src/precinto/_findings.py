@@ -1,4 +1,4 @@
-"""The findings and lookouts that apply to a firm, a container or a declaration."""
+"""The findings and lookouts that apply to a firm, a container, a vehicle, a vessel or a declaration."""
 
 from __future__ import annotations
 
@@ -30,22 +30,36 @@ class MatchedFinding:
     categories: tuple[str, ...]
     """Categories of the irregularities, such as `narcotics`."""
     matched: tuple[str, ...]
-    """The common parts: the declared role of each such firm, and any of `container`, `ucr`, `mrn`, `parcel`
-    and `subheading`.
+    """The common parts: the declared role of each such firm, and any of `container`, `ucr`, `mrn`,
+    `parcel`, `plate`, `vessel`, `seal`, `transport-document`, `name` and `subheading`.
     """
     roles: tuple[dict[str, str], ...] = field(default=(), hash=False)
     """For each common firm: its role in the declaration (`declared`) and in the result (`found`)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Conveyance:
+    """A plate, a vessel, a seal or a transport document that the node recognized in an entry of a list."""
+
+    kind: str
+    """`plate`, `vessel`, `seal` or `transport-document`."""
+    value: str
+    """The value, in upper case and without separators."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Lookout:
-    """A firm or a container that the member wants stopped."""
+    """A firm, a container, a vehicle or a vessel that the member wants stopped."""
 
     id: str
     scheme: str
-    """`container`, or the scheme of a firm's identifier."""
+    """`container`, `plate`, `vessel`, or the scheme of a firm's identifier."""
     identifier: str
-    """The container's number, or the identifier of the firm's head office."""
+    """The normalized container number, plate, IMO number or vessel name, or the identifier of the firm's
+    head office.
+    """
+    country: str | None = None
+    """The country of a plate; `None` if the lookout applies to that plate in every country."""
     reason: str
     author: str
     """The account that set the lookout."""
@@ -53,4 +67,4 @@ class Lookout:
     until: datetime
     """The last moment at which the lookout applies."""
     matched: tuple[str, ...] = ()
-    """In a screening: `container`, or the roles that the firm has in the declaration."""
+    """In a screening: `container`, `plate`, `vessel`, or the roles that the firm has in the declaration."""

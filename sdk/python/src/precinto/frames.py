@@ -92,6 +92,8 @@ _CHECKED_LIST_COLUMNS = {
     "finding_roles": _TEXT,
     "container": _TEXT,
     "lookouts": _TEXT,
+    "conveyance_kind": _TEXT,
+    "conveyance": _TEXT,
 }
 
 
@@ -100,8 +102,8 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
 
     The columns from `member` to `valid_until` describe the deciding authorization, and are empty unless the
     entry matches exactly one operator. `arrangements` has the ids of the arrangements under which the
-    operator is eligible, joined by `+`. The last four columns are empty unless findings were requested;
-    `lookouts` has the reasons.
+    operator is eligible, joined by `+`. The columns from `findings` onwards are empty unless findings were
+    requested; `lookouts` has the reasons.
     """
 
     def values(row: CheckedRow) -> tuple[object, ...]:
@@ -126,6 +128,7 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
             authorization.own_standing.value if authorization and authorization.own_standing else None,
             *(row.findings, "+".join(row.finding_roles) or None, row.container),
             "; ".join(it.reason for it in row.lookouts) or None,
+            *((row.conveyance.kind, row.conveyance.value) if row.conveyance else (None, None)),
         )
 
     frame = _frame(list(map(values, checked.rows)), _CHECKED_LIST_COLUMNS)

@@ -51,7 +51,8 @@ class Register:
         """Checks up to 10,000 identifiers, authorization numbers, names or rows. Every entry gets a row.
 
         With `findings`, each row also has its recent serious findings and its lookouts, and an entry can be
-        a container's number. The node reports each counted finding to its owner as a read.
+        a container's number, or a text such as `plate SBA 1234`, `vessel 9074729`, `seal 123456` or
+        `transport-document 176-12345675`. The node reports each counted finding to its owner as a read.
         """
         query = {"findings": "true" if findings else None}
         return read(CheckedList, self._post("check", _check_body(entries, question), query))

@@ -7,7 +7,7 @@ from datetime import date, datetime
 from enum import StrEnum
 from typing import TYPE_CHECKING, TypedDict
 
-from precinto._findings import Lookout, MatchedFinding
+from precinto._findings import Conveyance, Lookout, MatchedFinding
 from precinto.aeo_forms import When
 from precinto.aeo_types import AeoType, AsOf, Identifier, Role, Standing
 from precinto.records.types import CopyState, Fault, WithdrawalReason
@@ -155,14 +155,16 @@ class CheckedRow(CheckedEntry):
     entry: str
     findings: int | None = None
     """With `findings=True`: the number of recent serious findings that name the firm in any role, or the
-    container. `None` if the entry identifies neither.
+    container, plate, vessel, seal or transport document. `None` if the entry identifies none of these.
     """
     finding_roles: tuple[str, ...] = ()
     """The roles in which these findings name the firm."""
     container: str | None = None
     """With `findings=True`: the container that the entry names, with its correct check digit."""
+    conveyance: Conveyance | None = None
+    """With `findings=True`: the plate, vessel, seal or transport document that the entry names."""
     lookouts: tuple[Lookout, ...] = ()
-    """With `findings=True`: the member's lookouts on the firm or the container."""
+    """With `findings=True`: the member's lookouts on the firm, container, plate or vessel."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -206,7 +208,7 @@ class DeclaredOperator:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Screening:
-    """The known facts about a declaration's firms and containers. They never change its score."""
+    """The known facts about a declaration's firms, cargo and vehicles. They never change its score."""
 
     flagged: bool
     """Whether `findings`, `lookouts` or `withheld` has an entry."""
@@ -215,13 +217,14 @@ class Screening:
     total_findings: int
     """Number of such findings, including those beyond five."""
     related: tuple[MatchedFinding, ...]
-    """Up to five findings that match only through a carrier, a courier, a declarant or a forwarder. They do
-    not flag the declaration.
+    """Up to five findings that match only through a carrier, a courier, a declarant, a forwarder, a
+    vessel, a seal, a firm's name, or a transport document without an equal issuer. They do not flag the
+    declaration.
     """
     total_related: int
     """Number of such findings, including those beyond five."""
     lookouts: tuple[Lookout, ...]
-    """The member's lookouts on the firms and containers."""
+    """The member's lookouts on the firms, containers, plates and vessels."""
     withheld: tuple[str, ...]
     """The roles of the traders whose benefits the member withholds."""
     operators: tuple[DeclaredOperator, ...] | None = None

@@ -59,7 +59,7 @@ Declaration = Mapping[str, Any]
 
 
 class Analytics:
-    """Scores and screens declarations (schemas/declaration/1.json). The node stores no declaration.
+    """Scores and screens declarations (schemas/declaration/2.json). The node stores no declaration.
 
     The caller needs a role that may read control results, because the reasons for a score reveal findings.
     A node that has just started must first load its risk rates. Scoring waits up to five minutes for that,
@@ -147,17 +147,25 @@ class Analytics:
         return tuple(read(Lookout, it) for it in response["lookouts"])
 
     def set_lookout(
-        self, scheme: str, identifier: str, reason: str, *, until: When | None = None
+        self,
+        scheme: str,
+        identifier: str,
+        reason: str,
+        *,
+        until: When | None = None,
+        country: str | None = None,
     ) -> Lookout:
-        """Sets a lookout, so that screening flags a firm or a container (role `officer` or `supervisor`).
+        """Sets a lookout, so that screening flags its target (role `officer` or `supervisor`).
 
-        `scheme` is `container`, or the scheme of a firm's identifier. `until` is the last day (UTC) or
-        moment, at most 366 days ahead; the default is in 90 days. The lookout replaces the account's
+        `scheme` is `container`, `plate`, `vessel` (for an IMO number or a name), or the scheme of a firm's
+        identifier. `country` is the country in which a plate is registered. `until` is the last day (UTC)
+        or moment, at most 366 days ahead; the default is in 90 days. The lookout replaces the account's
         earlier lookout on the same target.
         """
         # `to_ms` refuses a time without a zone.
         end = from_ms(to_ms(until)).isoformat(timespec="seconds") if isinstance(until, datetime) else until
-        form = to_form({"scheme": scheme, "identifier": identifier, "reason": reason, "until": end})
+        target = {"scheme": scheme, "identifier": identifier, "country": country}
+        form = to_form({**target, "reason": reason, "until": end})
         with _needs_lookouts():
             return read(Lookout, self._transport.post(*_LOOKOUTS, form=form, repeatable=True)["lookout"])
 

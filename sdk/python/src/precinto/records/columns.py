@@ -11,6 +11,7 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Any
 
+from precinto._conveyances import RESULT_COLUMNS
 from precinto.decode import _is_unknown
 from precinto.records.types import Category, ControlResult, Finding, WithdrawalReason
 
@@ -137,11 +138,12 @@ def _list_column(path: str, field: str, **required_values: object) -> tuple[Kind
     """Returns a column whose cell joins `field` of each entry of the list at `path`, separated by `|`.
 
     An entry without the field gives an empty item. So the second item, for example, belongs to the same
-    entry in every column that is built from that list.
+    entry in every column that is built from that list. If `field` is empty, the entries are the items.
     """
 
     def value(row: _RowData) -> str | None:
-        items = [str(_value_at(it, field) or "") for it in _entries(row, path, **required_values)]
+        entries = _entries(row, path, **required_values)
+        items = [str((_value_at(it, field) if field else it) or "") for it in entries]
         if not any(items):
             return None
         return "|".join([it.replace("\\", "\\\\").replace("|", "\\|") for it in items])
@@ -282,6 +284,12 @@ _LINE_DETAILS: _Columns = {
     ),
 }
 
+_CONVEYANCE_COLUMNS: _Columns = {
+    heading: _list_column(name, field)
+    for name, fields in RESULT_COLUMNS.items()
+    for heading, field in fields.items()
+}
+"""Per-result columns that come after all others."""
 
 LEDGER = (
     *(
@@ -303,15 +311,20 @@ AMOUNTS = ("score", "recovered", "quantity", "net_mass", "value", "net_mass_foun
 TERMS = ("partial", "usable", "agreements", "purposes", "keep_until")
 """Columns that describe the exporting node's copy of the record."""
 CAUSE = "cause"
-"""The column that an incremental export appends: the reason why a row is not usable."""
+"""The column that an incremental export adds: the reason why a row is not usable."""
+
+
+def _cause_position(*, lines: bool) -> int:
+    """Returns the index of `CAUSE`, which columns of later releases must not move."""
+    return list(kinds(lines=lines)).index(next(iter(_CONVEYANCE_COLUMNS)))
 
 
 def kinds(*, lines: bool) -> dict[str, Kind]:
     """Returns the type of each column, in the order of the table."""
     groups = (
-        (_RESULT_COLUMNS, _LINE_COLUMNS, _RESULT_DETAILS, _LINE_DETAILS)
+        (_RESULT_COLUMNS, _LINE_COLUMNS, _RESULT_DETAILS, _LINE_DETAILS, _CONVEYANCE_COLUMNS)
         if lines
-        else (_RESULT_COLUMNS, _RESULT_DETAILS)
+        else (_RESULT_COLUMNS, _RESULT_DETAILS, _CONVEYANCE_COLUMNS)
     )
     return {name: kind for group in groups for name, (kind, _) in group.items()}
 
@@ -338,9 +351,11 @@ def rows(result: ControlResult, *, lines: bool, cell: Cell | None = None) -> Ite
     result_row = _RowData(result, document)
     leading_cells = values(_RESULT_COLUMNS, result_row)
     details = values(_RESULT_DETAILS, result_row)
+    conveyances = values(_CONVEYANCE_COLUMNS, result_row)
     if not lines:
-        yield (*leading_cells, *details)
+        yield (*leading_cells, *details, *conveyances)
         return
     for line in document.get("lines") or [None]:
         row = _RowData(result, document, line)
-        yield (*leading_cells, *values(_LINE_COLUMNS, row), *details, *values(_LINE_DETAILS, row))
+        line_cells = values(_LINE_COLUMNS, row)
+        yield (*leading_cells, *line_cells, *details, *values(_LINE_DETAILS, row), *conveyances)

@@ -15,6 +15,7 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
+from precinto._conveyances import RESULT_COLUMNS
 from precinto.records import columns
 from precinto.records.disclosed import Unproven, disclosed_rows
 from precinto.records.exports import exported_cells, typed
@@ -127,7 +128,7 @@ def compare(table: Path, trust: Trust) -> Compared:
         ),
         proofs=proofs,
         columns=tuple(names),
-        removed=tuple(it for it in check.kinds if it not in names) if manifest else (),
+        removed=_removed_columns(manifest, names) if manifest else (),
         superseded=tuple(sorted(check.superseded_rows)),
         unchecked=tuple(
             Unchecked(reason, tuple(it for it in names if it in column_names), tuple(sorted(numbers)))
@@ -158,6 +159,13 @@ def scope(found: Compared) -> Iterator[str]:
         yield f"Not checked in {rows} ({cell_group.reason}): {column_text}"
     if not comparison.unchecked and not comparison.problems:
         yield "Every column was checked in every row"
+
+
+def _removed_columns(manifest: Manifest, names: Sequence[str]) -> tuple[str, ...]:
+    later_columns = (
+        [] if manifest.conveyances else [it for fields in RESULT_COLUMNS.values() for it in fields]
+    )
+    return tuple(it for it in columns.kinds(lines=manifest.lines) if it not in (*names, *later_columns))
 
 
 def _verify_bundle(file: Path, trust: Trust) -> Proof:

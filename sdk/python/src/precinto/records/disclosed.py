@@ -6,7 +6,7 @@ discloses exactly the fields that were read. A verification computes the cells a
 A cell also depends on the fields that a document does not have. A commitment numbers the fields in the
 order of their pointers, so two disclosed fields with consecutive indexes prove that no field lies between
 them. If the indexes are not consecutive, an undisclosed field might lie between them. A cell that such a
-field could change is `Unproven`.
+field could change is `Unproven`. The record's schema proves the absence of the fields that it lacks.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from precinto._conveyances import EARLIER_RESULT_SCHEMAS, RESULT_COLUMNS
 from precinto.records import columns
 from precinto.records.types import ControlResult
 from precinto.verify import Disclosure, ProofError
@@ -97,7 +98,8 @@ def disclosed_rows(result: ControlResult, shown: Disclosure, *, lines: bool) -> 
 
     """
     reads = _Reads()
-    gaps = _Gaps(shown)
+    is_earlier_schema = result.schema in EARLIER_RESULT_SCHEMAS
+    gaps = _Gaps(shown, {f"/{it}" for it in RESULT_COLUMNS} if is_earlier_schema else set())
 
     def require_proven_absences() -> None:
         if undisclosed_pointer := next(filter(gaps.may_hide, reads.absent), None):
@@ -129,12 +131,15 @@ class _Gaps:
     so the padding counts as a gap too.
     """
 
-    def __init__(self, disclosure: Disclosure) -> None:
+    def __init__(self, disclosure: Disclosure, forbidden_pointers: set[str]) -> None:
+        self._forbidden_pointers = forbidden_pointers
         self._pointers = ("", *disclosure.fields, _AFTER_ALL)
         self._indexes = (-1, *disclosure.indexes, disclosure.most_fields)
 
     def may_hide(self, pointer: str) -> bool:
         """Whether an undisclosed field might exist at or below `pointer`, which the disclosure lacks."""
+        if pointer in self._forbidden_pointers:
+            return False
         after = bisect_right(self._pointers, pointer)
         return self._indexes[after] - self._indexes[after - 1] > 1
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from precinto import Client
 from precinto._outage import capture_outage
 from precinto.records.arrival import lost_for_good, still_to_come
-from precinto.records.columns import CAUSE
+from precinto.records.columns import CAUSE, _cause_position
 from precinto.records.exports import write_export
 from precinto.records.manifest import MANIFEST, Manifest
 from precinto.records.options import FILTERS
@@ -102,7 +102,8 @@ def _table(
         return records_frame(documents)
     frame = control_results_frame(listing.records, lines=args.lines)
     if increment:
-        frame[CAUSE] = (frame["member"] + "/" + frame["id"]).map(increment.causes).astype("string")
+        causes = (frame["member"] + "/" + frame["id"]).map(increment.causes).astype("string")
+        frame.insert(_cause_position(lines=args.lines), CAUSE, causes)
     return frame
 
 

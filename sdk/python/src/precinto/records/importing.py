@@ -101,10 +101,12 @@ def run_import(client: Client, asked: Namespace) -> int:
     # `shown` passes the items through, and displays the progress.
     filings = list(shown("Filing", filing_stream, len(validation.valid_records)))
     refused_count = validation.invalid_count + _show_refused(validation.valid_records, filings)
-    # Show each warning once, with the first row that has it.
+    # Show each warning once, with the first row that has it, unless the validation has already shown it.
+    comparisons = (it.comparison for it in validation.valid_records if it.comparison)
+    shown_hints = {it.hint for comparison in comparisons for it in comparison.warnings}
     filed_rows = reversed(list(zip(validation.valid_records, filings, strict=True)))
     warnings = {it.hint: record.row for record, filing in filed_rows for it in filing.warnings}
-    show_problems([f"{row}: warning: {hint}" for hint, row in warnings.items()])
+    show_problems([f"{row}: warning: {hint}" for hint, row in warnings.items() if hint not in shown_hints])
     # Check the transaction too. A node of release 0.4 reports `filed` while the transaction is still
     # pending.
     final_filings = [it for it in filings if not it.transaction or it.transaction.status == "committed"]

@@ -51,6 +51,7 @@ class Exported:
 class _Header:
     format: str
     lines: bool = False
+    conveyances: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,11 +61,13 @@ class Manifest:
     lines: bool
     """Whether the table has a row per line of a declaration."""
     results: tuple[Exported, ...]
+    conveyances: bool = True
+    """Whether the export had the columns from `plate` onwards, which release 0.6 lacks."""
 
     def write(self, path: Path) -> None:
         """Writes the manifest to a file."""
         with path.open("w", encoding="utf-8") as file:
-            for it in (_Header(FORMAT, self.lines), *self.results):
+            for it in (_Header(FORMAT, self.lines, self.conveyances), *self.results):
                 file.write(json.dumps(write(it)) + "\n")
 
 
@@ -83,7 +86,7 @@ def read_manifest(folder: Path) -> Manifest | None:
         header = read(_Header, next(lines, None))
         if header.format != FORMAT:
             raise TableError(f"{path}: unknown format {header.format[:40]!a}; install a newer precinto")
-        return Manifest(header.lines, tuple(read(Exported, it) for it in lines))
+        return Manifest(header.lines, tuple(read(Exported, it) for it in lines), header.conveyances)
     except PrecintoError as error:
         raise TableError(f"{path}: the manifest is damaged: {error.detail[:200]}") from None
 

@@ -182,7 +182,8 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         "--identifier",
         nargs=2,
         metavar=("KIND", "NUMBER"),
-        help="identifier of a consignment (container, mrn, ucr, parcel) or of an operator (such as eori)",
+        help="identifier of a consignment (container, mrn, ucr, parcel) or of an operator (such as eori);"
+        " KIND can also be plate, vessel, seal, transport-document or name (of a firm)",
     )
     parser.add_argument("--hs", metavar="CODE", help="commodity code: 2, 4 or 6 digits")
     parser.add_argument("--finding", help="conforming, minor, discrepancy or not-verified")

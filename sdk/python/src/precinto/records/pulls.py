@@ -18,6 +18,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from precinto._conveyances import EARLIER_RESULT_SCHEMAS
 from precinto.client import Client
 from precinto.decode import read, write
 from precinto.errors import PrecintoError
@@ -196,6 +197,9 @@ def _fingerprint(outline: ControlResult, stored_result: _StoredResult | None) ->
         outline.partial,
         outline.sharing,
         stored_result and stored_result.digest,
+        # Release 0.6 exports such a result without its plates and vessels. The additional part changes the
+        # fingerprint, so the first pull after an upgrade delivers the result again.
+        *([] if outline.schema in EARLIER_RESULT_SCHEMAS else [outline.schema]),
     )
     return hashlib.sha256(json.dumps(write(parts)).encode()).hexdigest()[:16]
 

@@ -125,7 +125,10 @@ class RecordQuestion(TypedDict, total=False):
     reference: str
     """The administration's own reference."""
     identifier: tuple[str, str]
-    """Scheme and number of a consignment (`container`, `mrn`, `ucr`, `parcel`) or an operator (`eori`)."""
+    """Scheme and number of a consignment (`container`, `mrn`, `ucr`, `parcel`) or an operator (`eori`).
+    The scheme can also be `plate`, `vessel` (an IMO number or a name), `seal`, `transport-document` or, for
+    control results, `name` (of a firm). Any spelling of the value matches.
+    """
     hs: str
     """A Harmonized System (HS) code of 2, 4 or 6 digits."""
     finding: str
@@ -314,7 +317,9 @@ class Filing:
     comparison: Comparison | None = None
     """For `Outcome.GOOD`: the comparison with the stored versions; `None` from an earlier release."""
     warnings: tuple[Fault, ...] = ()
-    """Values that are valid but probably mistaken, such as the name of an unknown or retired model."""
+    """Values that are valid but probably mistaken, such as the name of an unknown or retired model.
+    The code `schema-not-accepted` means that a partner does not receive some fields, or the whole record.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -332,7 +337,7 @@ class Comparison:
     more_changes: int | None = None
     """Number of differences that `changes` omits."""
     warnings: tuple[Fault, ...] = ()
-    """Values that are valid, but probably mistaken."""
+    """The warnings that filing the document would give: see `Filing.warnings`."""
 
     def follows(self, *, restore: bool = False) -> int | None:
         """Returns the value to pass in `follows` when filing this document.

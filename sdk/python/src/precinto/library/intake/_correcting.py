@@ -5,6 +5,7 @@ from __future__ import annotations
 from argparse import Namespace
 from functools import cache
 
+from precinto._conveyances import CONVEYANCE_COLUMNS
 from precinto.library.intake import _edits, _moving, merging
 from precinto.library.intake.collection import Item
 from precinto.library.intake.merging import Document
@@ -92,9 +93,31 @@ class Merge:
                 self.obstacle = f"its {scheme} was corrected after filing, so change that in the explorer"
         if not input_scan.get("identifiers"):
             input_scan.pop("identifiers", None)
+        for name in CONVEYANCE_COLUMNS:
+            if self._keeps_corrected_list(name):
+                del input_scan[name]
         self._new_scan = merging.with_facts(stored_scan, input_scan)
         if getattr(self._args, "no_file_names", False):
             self._new_scan.pop("file_name", None)
+
+    def _keeps_corrected_list(self, name: str) -> bool:
+        """Whether the input only repeats a list of conveyances that was corrected after filing.
+
+        Sets `obstacle` if the input would overwrite such a correction with other values.
+        """
+        input_scan = self._item.document
+        if not _edits.changes_list(self._stored_scan, input_scan, name):
+            return False
+        if not _edits.had_other_list(self._stored_scan, self._earlier_versions(), name):
+            return False
+        subject = name.replace("_", " ")
+        if any(it and not _edits.changes_list(it, input_scan, name) for it in self._earlier_versions()):
+            self._item.note(f"keeps the {subject} that were corrected after filing; the input differs")
+            return True
+        self.obstacle = (
+            f"its {subject} were corrected after filing, so change them with `precinto record file`"
+        )
+        return False
 
     def _apply_labels(self) -> bool:
         """Applies the input's labels where allowed, and returns whether the new version has them."""

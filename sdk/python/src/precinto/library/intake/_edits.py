@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from precinto import Client
+from precinto.library.intake._conveyances import merged_list
 from precinto.library.intake.merging import Document
 from precinto.library.types import ScanLabels
 
@@ -68,6 +69,16 @@ def repeats_identifiers(input_scan: Document, earlier_versions: Versions, scheme
     return any(
         it and identifiers_of(it, scheme) == identifiers_of(input_scan, scheme) for it in earlier_versions
     )
+
+
+def changes_list(scan: Document, input_scan: Document, name: str) -> bool:
+    """Whether the input would change a list of conveyances, such as `vehicles`, in a version of a scan."""
+    return name in input_scan and merged_list(scan, input_scan, name) != scan.get(name)
+
+
+def had_other_list(stored_scan: Document, earlier_versions: Versions, name: str) -> bool:
+    """Whether a list of conveyances might have been corrected after filing, as in an erased version."""
+    return any(it is None or it.get(name) != stored_scan.get(name) for it in earlier_versions)
 
 
 def had_other_threats(stored_scan: Document, earlier_versions: Versions) -> bool:

@@ -94,6 +94,8 @@ class Item:
     reference: str | None = None
     identifiers: dict[str, list[str]] = field(default_factory=dict)
     """Identifiers of the consignment, by scheme."""
+    conveyances: dict[str, list[Any]] = field(default_factory=dict)
+    """The record's non-empty lists of vehicles, vessels, seal numbers and transport documents."""
     follows: int = 0
     """The version that the correction replaces; 0 for a new record."""
     document: dict[str, Any] = field(default_factory=dict)

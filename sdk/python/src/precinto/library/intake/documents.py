@@ -139,6 +139,7 @@ def write_documents(
         if item.identifiers:
             pairs = sorted((scheme, it) for scheme, values in item.identifiers.items() for it in values)
             item.document["identifiers"] = [{"scheme": scheme, "value": it} for scheme, it in pairs]
+        item.document |= item.conveyances
         if table and item.annotations:
             item.document["taxonomy"] = taxonomy_of(table)
             item.document["annotations"] = _annotations(item.annotations, person, reviewed=args.reviewed)

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import time
 from argparse import Namespace
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 
 from precinto import BatchMode, Client, Outcome, PrecintoError
+from precinto._conveyances import CONVEYANCE_COLUMNS
 from precinto.annotations.reading import LOG
 from precinto.decode import _is_unknown
 from precinto.library.intake import documents
@@ -18,7 +19,7 @@ from precinto.library.intake.comparing import OnRecord, Stored, compare, has_fil
 from precinto.library.intake.sources import read_annotations
 from precinto.library.intake.summary import Summary
 from precinto.library.labels import find_labels
-from precinto.records import Filing
+from precinto.records import Fault, Filing
 from precinto.records.progress import shown
 
 BATCH = 50
@@ -59,7 +60,8 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
     items_to_compare = collection.having(Result.NEW)
     for item in shown("scans compared", items_to_compare, len(items_to_compare)):
         stored_scans.compare(item, args, table=table if is_table_specified else None, default=table)
-    _validate_at_node(client, collection.having(Result.NEW))
+    logged_hints: set[str] = set()
+    _validate_at_node(client, collection.having(Result.NEW), logged_hints)
     summary.is_refused = bool(collection.having(Result.INVALID)) and not args.skip_invalid
     if not summary.is_refused:
         _warn_of_missing_facts(collection.having(Result.NEW))
@@ -68,7 +70,8 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
         existing_items = collection.having(Result.PRESENT, Result.PROPOSED)
         for_each("files checked", existing_items, lambda it: _upload_image(client, it))
         new_items = collection.having(Result.NEW)
-        for _ in shown("scans filed", _file_each(client, member, new_items, args), len(new_items)):
+        filed_items = _file_each(client, member, new_items, args, logged_hints)
+        for _ in shown("scans filed", filed_items, len(new_items)):
             pass
     return summary
 
@@ -84,7 +87,7 @@ def _stored_label_codes(items: Sequence[Item], stored_scans: OnRecord) -> dict[s
     }
 
 
-def _validate_at_node(client: Client, items: Sequence[Item]) -> None:
+def _validate_at_node(client: Client, items: Sequence[Item], logged_hints: set[str]) -> None:
     to_submit = (it.correction or it.document for it in items)
     check_results = client.reference_data.file_each(to_submit, mode=BatchMode.CHECK)
     for item, filing in shown("records validated", zip(items, check_results, strict=True), len(items)):
@@ -92,12 +95,25 @@ def _validate_at_node(client: Client, items: Sequence[Item]) -> None:
             item.refuse(*_problems(filing))
         elif filing.comparison and filing.comparison.verdict == "withdrawn":
             item.end(Result.WITHDRAWN)
+        elif filing.comparison:
+            _log_warnings(filing.comparison.warnings, logged_hints)
+
+
+def _log_warnings(warnings: Iterable[Fault], logged_hints: set[str]) -> None:
+    """Logs each of the node's warnings once in a run, however many scans have it."""
+    for warning in warnings:
+        if warning.hint not in logged_hints:
+            logged_hints.add(warning.hint)
+            LOG.warning("%s [%s]", warning.hint, warning.code)
 
 
 def _problems(filing: Filing) -> Iterator[str]:
     for fault in filing.faults:
-        is_format_error = fault.pointer == "/images/0/format"
-        hint = "; JPEG needs a node that files under the schema reference-data/2" if is_format_error else ""
+        hint = ""
+        if fault.pointer == "/images/0/format":
+            hint = "; JPEG needs a node that files under the schema reference-data/2"
+        elif fault.pointer[1:] in CONVEYANCE_COLUMNS and fault.code == "unknown-field":
+            hint = "; this field needs a node that files under the schema reference-data/4"
         yield f"{fault.pointer} {fault.hint}{hint} [{fault.code}]"
     if filing.error:
         yield str(filing.error)
@@ -124,7 +140,9 @@ def _upload_image(client: Client, item: Item) -> None:
         item.end(Result.FAILED, error.strerror or str(error))
 
 
-def _file_each(client: Client, member: str, items: Sequence[Item], args: Namespace) -> Iterator[Item]:
+def _file_each(
+    client: Client, member: str, items: Sequence[Item], args: Namespace, logged_hints: set[str]
+) -> Iterator[Item]:
     """Submits the items in batches.
 
     Uploads come first, so that no partner sees a record without its image.
@@ -140,6 +158,7 @@ def _file_each(client: Client, member: str, items: Sequence[Item], args: Namespa
         )
         deadline = time.monotonic() + _CONFLICT_SECONDS
         for item, filing in zip(batch, filings, strict=True):
+            _log_warnings(filing.warnings, logged_hints)
             code = filing.error.code if filing.error else None
             if code == "not-newest":
                 _compare_with_winner(client, member, item, args, deadline)

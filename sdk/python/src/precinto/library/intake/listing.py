@@ -1,4 +1,4 @@
-"""The CSV file that states the label, consignment, time of capture or reference of each image."""
+"""The CSV file that states each image's label, consignment, vehicles, time of capture or reference."""
 
 from __future__ import annotations
 
@@ -10,13 +10,15 @@ from pathlib import Path
 
 from precinto import PrecintoError
 from precinto.annotations.reading import LOG, read_file
+from precinto.library.intake import _conveyances
 from precinto.library.intake.collection import Collection, Item, Result
 from precinto.library.plan import BuildError
 from precinto.table_text import fold, read_lines
 
 SCHEMES = ("container", "mrn", "parcel", "ucr")
 """The schemes of consignment identifiers, which are also the headings of their columns."""
-_COLUMNS = ("file", "label", "captured", "reference", *SCHEMES)
+_COLUMNS = ("file", "label", "captured", "reference", *SCHEMES, *_conveyances.HEADINGS)
+_COLUMN_BY_FOLDED_HEADING = {fold(it): it for it in _COLUMNS}
 _SAVED_AS_NUMBER = re.compile(r"\d+[.,]0|\d([.,]\d+)?[eE]\+\d+")
 """Matches an identifier that a data frame or a spreadsheet has converted to a number."""
 TIME_EXAMPLE = "a time with its zone, such as 2026-03-14T09:30:00-03:00"
@@ -33,9 +35,10 @@ def record_time(text: str) -> str | None:
 def read_list(path: Path, collection: Collection) -> dict[Item, list[str]] | None:
     """Copies the CSV file's values into the items. Returns each item's labels if there is a column `label`.
 
-    An image can have several rows, for several labels or identifiers.
+    An image can have several rows, for several labels, identifiers or vehicles.
     """
     values: dict[Item, dict[str, list[str]]] = {}
+    rows_by_item: dict[Item, list[dict[str, str]]] = defaultdict(list)
     headings, rows = _read_rows(path)
     for line, row in rows:
         cells = dict(zip(headings, row, strict=False))
@@ -44,6 +47,7 @@ def read_list(path: Path, collection: Collection) -> dict[Item, list[str]] | Non
         if not cells.get("file"):
             collection.add_stray(f"{path}, line {line}", "names no file")
         elif item := collection.find(cells["file"], path):
+            rows_by_item[item].append(cells)
             columns = values.setdefault(item, defaultdict(list))
             for name, cell in cells.items():
                 if cell and cell not in columns[name]:
@@ -53,6 +57,7 @@ def read_list(path: Path, collection: Collection) -> dict[Item, list[str]] | Non
             item.refuse(f"has no row in {path}")
     for item, columns in values.items():
         _store_facts(item, columns, path)
+        item.conveyances = _conveyances.read_entries(rows_by_item[item])
     return {item: columns["label"] for item, columns in values.items()} if "label" in headings else None
 
 
@@ -60,7 +65,7 @@ def _store_facts(item: Item, columns: dict[str, list[str]], path: Path) -> None:
     for name in ("captured", "reference"):
         if len(columns[name]) > 1:
             item.refuse(f"has different values of {name} in {path}")
-    for name in ("reference", *SCHEMES):
+    for name in ("reference", *SCHEMES, *_conveyances.NUMBER_HEADINGS):
         if any(map(_SAVED_AS_NUMBER.fullmatch, columns[name])):
             item.refuse(f"has a {name} in {path} that was saved as a number; save the column as text")
     time_text, item.reference = (next(iter(columns[it]), None) for it in ("captured", "reference"))
@@ -77,7 +82,7 @@ def _read_rows(path: Path) -> tuple[list[str], list[tuple[int, list[str]]]]:
         header, rows = read_lines(text.encode(), "utf-8", lambda it, _: "file" in map(fold, it.cells))
     except PrecintoError as error:
         raise BuildError(f"{path}: is not a valid CSV file: {error.detail}") from None
-    headings = list(map(fold, header.cells))
+    headings = [_COLUMN_BY_FOLDED_HEADING.get(it, it) for it in map(fold, header.cells)]
     if "file" not in headings or any(headings.count(it) > 1 for it in _COLUMNS):
         raise BuildError(
             f"{path}: needs the heading file, and can have each of {', '.join(_COLUMNS[1:])} once"

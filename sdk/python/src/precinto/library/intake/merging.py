@@ -13,8 +13,10 @@ import json
 from argparse import Namespace
 from typing import Any
 
+from precinto._conveyances import CONVEYANCE_COLUMNS
 from precinto.annotations import Review
 from precinto.library.intake._additions import answers_of, with_answers
+from precinto.library.intake._conveyances import merged_list
 
 Document = dict[str, Any]
 
@@ -90,7 +92,7 @@ def with_facts(old: Document, stated: Document) -> Document:
             if sorted(map(_digest, new_identifiers)) == sorted(map(_digest, old_identifiers))
             else new_identifiers
         )
-    return new_scan
+    return new_scan | {it: merged_list(old, stated, it) for it in CONVEYANCE_COLUMNS if it in stated}
 
 
 def with_labels(old: Document, stated: Document, asked: Namespace) -> Document:

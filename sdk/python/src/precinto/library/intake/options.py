@@ -6,6 +6,7 @@ import argparse
 from pathlib import Path
 
 from precinto.annotations.yolo import COLUMNS
+from precinto.library.intake._conveyances import HEADINGS
 from precinto.library.intake.listing import SCHEMES, TIME_EXAMPLE, record_time
 from precinto.records import Licence, Nature
 from precinto.records.options import add_node
@@ -59,7 +60,8 @@ def _add_labels(command: argparse.ArgumentParser) -> None:
         "--list",
         type=Path,
         metavar="FILE",
-        help=f"read this CSV file; columns: file, label, captured, reference, {', '.join(SCHEMES)}",
+        help=f"read this CSV file; columns: file, label, captured, reference, {', '.join(SCHEMES)},"
+        f" {', '.join(HEADINGS)}",
     )
     add(
         "--table",
