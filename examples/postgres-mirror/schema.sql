@@ -201,6 +201,40 @@ ALTER TABLE control_result
     ADD COLUMN IF NOT EXISTS training_until    timestamptz,
     ADD COLUMN IF NOT EXISTS listing           bigint NOT NULL DEFAULT 0; -- mirror_state.results_listing
 CREATE INDEX IF NOT EXISTS control_result_identifiers ON control_result USING gin (identifiers);
+
+-- Returns the key under which match_keys lists a value: match_key('plate', 'sba-1234') is 'plate SBA1234'. Stored
+-- values and queries pass through this one function, which drops accents, case, spaces and punctuation. It validates
+-- nothing, and knows no legal forms: those rules belong to the node.
+CREATE OR REPLACE FUNCTION match_key(kind text, value text) RETURNS text
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE AS $$
+    SELECT regexp_replace(kind || ' ' || upper(compact), '^vessel IMO(?=[0-9]+$)', 'vessel ')
+    FROM regexp_replace(
+        normalize(value, NFKD),
+        '[\u0001-\u002f\u003a-\u0040\u005b-\u0060\u007b-\u00bf\u0300-\u036f\u2000-\u206f\u2212]', '', 'g'
+    ) AS compact
+$$;
+
+-- Returns the keys of a document's vehicles, vessels, seals, transport documents and named firms. The paths skip
+-- the entries and fields that an agreement withholds. The function keeps its search path, which pg_restore clears.
+CREATE OR REPLACE FUNCTION match_keys_of(document jsonb) RETURNS text[]
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE SET search_path FROM CURRENT AS $$
+    SELECT coalesce(array_agg(DISTINCT match_key(kind, value #>> '{}')), '{}')
+    FROM (VALUES
+        ('plate', '$.vehicles[*].plate'),
+        ('vessel', '$.vessels[*].imo'),
+        ('vessel', '$.vessels[*].name'),
+        ('seal', '$.seal_numbers[*]'),
+        ('transport-document', '$.transport_documents[*].number'),
+        ('name', '$.named_operators[*].name')
+    ) AS field (kind, path), jsonb_path_query(document, path::jsonpath) AS value
+    WHERE jsonb_typeof(value) = 'string'
+$$;
+
+-- A generated column follows every change of the document, and an upgrade fills it without reading from the node.
+-- These keys stay out of identifiers, because an equal vessel or name does not mean the same consignment.
+ALTER TABLE control_result
+    ADD COLUMN IF NOT EXISTS match_keys text[] NOT NULL GENERATED ALWAYS AS (match_keys_of(document)) STORED;
+CREATE INDEX IF NOT EXISTS control_result_match_keys ON control_result USING gin (match_keys);
 CREATE INDEX IF NOT EXISTS control_result_keep_until ON control_result (keep_until) WHERE keep_until IS NOT NULL;
 
 -- The rows from which the node trains a risk model: one for each declared line of a result that has a label, or

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from processes import Mirror, Postgres
 
+from conveyance_data import OF_A_RESULT
 from network import ROOT, Network, eventually
 
 GOOD = ROOT / "schemas/records/control-result/examples/good"
@@ -16,6 +17,15 @@ NO_LINES = " WHERE document ->> 'reference' = 'NO-LINES'"
 OF_PERU = " WHERE member = 'pe-sunat'"
 SHARE = ["--party", "br-rfb", "--share", "control-result", "--withhold", "/author"]
 COLUMNS = "member, record, version, transaction, commitment, withdrawn, partial"
+SPELLINGS = (
+    ("plate", "SBA 1234"),
+    ("plate", "qtr\u201377z9"),
+    ("vessel", "9074729"),
+    ("vessel", "msc gulsun"),
+    ("seal", "00ml4417"),
+    ("transport-document", "17612345675"),
+    ("name", "ACME SA"),
+)
 
 
 @pytest.fixture(scope="module")
@@ -56,7 +66,7 @@ def test_own_and_received_results_are_rows(network: Network, postgres: Postgres)
         network.client(2) as brazil,
         network.client(1, "supervisor") as chief,
     ):
-        cocaine = example("cocaine-in-reefer")
+        cocaine = example("cocaine-in-reefer", **OF_A_RESULT)
         dismissed = example("dismissed-suspicion")
         filed = uruguay.control_results.file([cocaine, dismissed])
         brazil.control_results.file([example("rice-as-declared")])
@@ -84,6 +94,20 @@ def test_own_and_received_results_are_rows(network: Network, postgres: Postgres)
             learnt = "SELECT member, hs, finding FROM control_result_line ORDER BY member, line"
             assert rows(learnt) == [("br-rfb", "100630", "conforming"), ("uy-dna", "080390", "discrepancy")]
 
+            # The copy gains the keys with an annex, and loses some under a narrower successor.
+            keys = "SELECT match_keys FROM control_result WHERE cardinality(match_keys) > 0"
+            assert rows(keys) == []
+            successor = ("risk-model-training", "--schema", "control-result/3", "--replaces")
+            agree(network, "uy-dna", "annex", *successor, "mirror")
+            eventually("the new fields", lambda: rows(keys))
+            for kind, value in SPELLINGS:
+                assert postgres.rows(f"{keys} AND match_keys @> ARRAY[match_key(%s, %s)]", kind, value), (
+                    value
+                )
+            lists = ("/vehicles/*/plate", "/vessels", "/seal_numbers", "/transport_documents")
+            agree(network, "uy-dna", "narrow", *successor, "annex", *(f"--withhold={it}" for it in lists))
+            eventually("fewer fields", lambda: rows(keys) == [(["name ACMESA"],)])
+
             mirror.kill()
             uruguay.control_results.file([{**cocaine, "seals": "broken"}])
             mirror = Mirror(network, 2, postgres.url)
@@ -94,6 +118,7 @@ def test_own_and_received_results_are_rows(network: Network, postgres: Postgres)
             assert erased is not None
             chief.control_results.withdraw(erased, "rights")
             eventually("it is taken back", lambda: len(rows("SELECT 1 FROM control_result")) == 2)
+            assert rows(keys) == []
             eventually("the same as at the node", is_mirrored)
         finally:
             mirror.kill()
@@ -146,7 +171,7 @@ def test_the_copy_follows_the_agreements(network: Network, postgres: Postgres) -
         with network.client(2) as brazil:
             rice, bare = (example("rice-as-declared", reference=it) for it in ("WHOLE", "NO-LINES"))
             del bare["lines"]
-            brazil.control_results.file([rice, bare])
+            brazil.control_results.file([rice | {"vehicles": [{"plate": "sba-1234"}]}, bare])
         shows("SELECT hs FROM control_result_line WHERE hs IS NULL", (None,))
         mirror.kill()
         postgres.downgrade()
@@ -157,8 +182,8 @@ def test_the_copy_follows_the_agreements(network: Network, postgres: Postgres) -
         mirror = Mirror(network, 2, postgres.url)
         listed(1)
         assert postgres.rows(marks) == [(False, None)]
-        whole = "SELECT document ? 'mark' FROM control_result WHERE document ->> 'reference' = 'WHOLE'"
-        assert postgres.rows(whole) == [(True,)]
+        whole = "SELECT document ? 'mark', match_keys FROM control_result WHERE document @> %s"
+        assert postgres.rows(whole, '{"reference": "WHOLE"}') == [(True, ["plate SBA1234"])]
         assert postgres.rows("SELECT 1 FROM control_result WHERE record = 'gone'") == []
         assert postgres.rows(lines) == []
     finally:
