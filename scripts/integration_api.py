@@ -41,12 +41,12 @@ HARMLESS_DEFAULTS = {
     "EntryForm": ("country", "identifier", "name", "number"),
     "RecordsForm": ("mode",),
 }
-CONTROL_RESULT = "records/control-result/2.json"
+CONTROL_RESULT = "records/control-result/3.json"
 # The fields that are free-form objects in the source, with the name and the file of their type.
 DOCUMENTS = {
     ("RecordsForm", "records"): ("ControlResult", CONTROL_RESULT),
     ("RecordAnswer", "record"): ("ControlResultCopy", CONTROL_RESULT),
-    ("ScoreForm", "declarations"): ("Declaration", "declaration/1.json"),
+    ("ScoreForm", "declarations"): ("Declaration", "declaration/2.json"),
 }
 DESCRIPTION = (
     "The operations of a node that a national clearance system needs, for generated clients. "
@@ -242,7 +242,7 @@ def parameter(source: Json, operation: Json, types: Types) -> Json:
         schema.setdefault(
             "default", json.loads(value) if schema["type"] in ("integer", "number") else value
         )
-    if "enum" in schema and "default" not in schema:
+    if "enum" in schema and "default" not in schema and not source["required"]:
         # Use a string, because omitting this parameter means something else than each of its values.
         schema = {"type": "string", "pattern": f"^({'|'.join(schema['enum'])})$"}
     return source | {"schema": types.add(pascal(source["name"]), schema) if "enum" in schema else schema}

@@ -128,6 +128,8 @@ class Document(unittest.TestCase):
                 required = {it["name"]: it["required"] for it in operation["parameters"]}
                 self.assertTrue(required["wait"], name)
                 self.assertIn("Idempotency-Key", required, name)
+                # Programs name the generated enum, as in `Wait.Committed`.
+                self.assertIn("Wait", reachable(operation["parameters"], {}), name)
 
 
 if __name__ == "__main__":
