@@ -9,6 +9,7 @@ import { digest, send } from "./scans";
 
 const DESKTOP = { width: 1440, height: 900 };
 const PHONE = { width: 390, height: 800 };
+const PLATE = "sba-4471";
 const CONTAINER = "CSQU3054383";
 const PARCEL = { scheme: "parcel", value: "RR123456785UY" };
 const PISTOL = { image: 0, label: "weapon.pistol", shape: { box: { x: "10", y: "10", width: "20", height: "20" } } };
@@ -235,6 +236,10 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
     const before = await stored(seized);
     await press(officer, "Correct the facts");
     await dialog.getByLabel("Content known by").selectOption("opened");
+    await press(dialog, "Add a vehicle");
+    await dialog.getByLabel("Number plate").fill("N/A");
+    await press(dialog, "Save the facts");
+    await dialog.getByLabel("Number plate").and(officer.locator("[aria-invalid=true]")).fill(PLATE);
     await refusesContainer("Save the facts");
     await file("reference-data", { ...before, place: "UYMVD" });
     await press(dialog, "Save the facts");
@@ -242,7 +247,9 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
     await press(dialog, "Save the facts");
     await see(fact(officer, "Content known by"), "Physical inspection");
     const goods = { ...before.goods, confirmed: "opened" };
-    assert.deepEqual(await stored(seized), { ...before, place: "UYMVD", goods });
+    assert.deepEqual(await stored(seized), { ...before, place: "UYMVD", goods, vehicles: [{ plate: PLATE }] });
+    await see(fact(officer, "Vehicles"), PLATE);
+    await see(officer, "Corrected: Vehicles");
   });
 
   const samples = readFileSync(join(NETWORK, "samples/uy-dna/control-results.jsonl"), "utf8").split("\n");
@@ -251,6 +258,10 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
     reference: `${prefix}seizure`,
     selection: { reason: "random" },
     identifiers: [{ scheme: "container", value: CONTAINER }, PARCEL],
+    vehicles: [{ plate: "TR 991" }],
+    vessels: undefined,
+    seal_numbers: ["ML-77812"],
+    transport_documents: undefined,
     irregularities: [{ type: "firearms", severity: "serious", concealment: "reefer-unit" }],
   });
   const results = officer.getByRole("region", { name: "Controls of this consignment" });
@@ -271,6 +282,8 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
       ...before,
       control_result: result,
       identifiers: [PARCEL, { scheme: "container", value: CONTAINER }],
+      // The scan keeps its own vehicle.
+      seal_numbers: ["ML-77812"],
       goods: { ...before.goods, irregularities: ["firearms"], concealment: "reefer-unit" },
     });
   });

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { unzipSync } from "fflate";
 import { readTrust, verify } from "precinto";
 import type { Locator, Page } from "playwright-core";
+import { names } from "../src/records/json";
 import { choicesAt, CODE_LISTS, fieldsOf, ruleAt } from "../src/records/schema";
 import { csv } from "../src/ui/files";
 import { fits } from "../src/ui/xlsx";
@@ -53,9 +54,13 @@ story("a control result is entered, found at a partner, corrected, proven and wi
       // Scheme values are abbreviations and need no translation. Their fields have a separate title in each list.
       const parent = /^\/(photos|prompted_by)\/(0\/)?[a-z]/.exec(it)?.[1];
       if (parent) return [`field.${parent}.${it.split("/").at(-1)}`];
+      const qualifiedKey = `field.${names(it).slice(-2).join(".")}`;
       return name === "scheme" || name === "amount"
         ? []
-        : [`field.${name}`, ...(choices?.values.map((code) => `${choices.prefix}.${code}`) ?? [])];
+        : [
+            qualifiedKey in LOCALES.en.resultFields ? qualifiedKey : `field.${name}`,
+            ...(choices?.values.map((code) => `${choices.prefix}.${code}`) ?? []),
+          ];
     });
     const categories = CODE_LISTS["irregularity-types"].map((it) => `category.${it.category}`);
     assert.deepEqual(

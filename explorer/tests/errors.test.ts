@@ -66,7 +66,7 @@ test("every field that a contract refuses in a form has a message", () => {
   // Each exception is a field that no form lets the user type, or that the API validates first.
   for (const [resource, contract, exceptions] of [
     ["aeo", "aeo", "guard scheme value activations"],
-    ["agreements", "agreements", "owner holder two_persons replaces"],
+    ["agreements", "agreements", "owner holder two_persons replaces clauses"],
     ["documents", "documents", "day goods holder kind"],
     ["tables", "reference-tables", "owner"],
   ]) {

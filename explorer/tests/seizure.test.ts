@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
-import { covers, GROUPS, NOTES, PHOTOS, withGroup } from "../src/shared/fieldGroups";
+import { annexFields, covers, GROUPS, NOTES, PHOTOS, withGroup } from "../src/shared/fieldGroups";
 import { alter, cli, COMMITTED, exportedRows, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 import { inDays } from "./days";
 
@@ -62,7 +62,13 @@ test("the groups of the agreement form cover every field", () => {
     const version = Math.max(...readdirSync(`../schemas/records/${type}`).map((name) => parseInt(name) || 0));
     const schema = JSON.parse(readFileSync(`../schemas/records/${type}/${version}.json`, "utf8"));
     // The node never delivers a file name, and withholds the answers together with the annotations.
-    const patterns = [PHOTOS, "/file_name", "/answers", ...GROUPS[type].flatMap((it) => it.fields)];
+    const patterns = [
+      PHOTOS,
+      "/file_name",
+      "/answers",
+      ...annexFields(type),
+      ...GROUPS[type].flatMap((it) => it.fields),
+    ];
     const fields = leaves(schema, schema, "");
     assert(fields.length > 10, type);
     assert.deepEqual(
@@ -102,7 +108,7 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
       [false, true],
     );
     await press(uruguay, "Propose and sign");
-    await see(uruguay, "Withheld: Remarks and notes.");
+    await see(uruguay, /Withheld: Remarks and notes, Vehicles, .* Firms known only by name\./);
     await see(uruguay, "The purposes permit flags");
     await cli("--at", "br-rfb", "--account", "supervisor", "agreement", "sign", `s-${id}`);
     await uruguay.getByRole("link", { name: "Propose a successor" }).click();
@@ -132,7 +138,7 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     for (const text of ["62.4 kg", "Suriname → Brazil", "Our country"]) await see(row(brazil, reference), text);
     await inspect(brazil, "today-seizure");
     await brazil.goto(`/controls?text=${exporter}`);
-    await brazil.getByRole("link", { name: `Search for the firm “${exporter}”` }).waitFor();
+    await brazil.getByRole("link", { name: `Search firms and identifiers for “${exporter}”` }).waitFor();
     await brazil.goto("/controls?departure=SR");
     await press(brazil, /^Filters/);
     await brazil.getByLabel("Drug", { exact: true }).selectOption("cocaine");
@@ -149,7 +155,7 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
   await step("an officer sets lookouts, and Today and a request for access name them", async () => {
     const dialog = brazil.getByRole("dialog");
     await press(brazil, "Set a lookout");
-    await dialog.getByLabel("Firm or container").selectOption({ label: `Container ${container}` });
+    await dialog.getByLabel("Lookout on").selectOption({ label: `Container ${container}` });
     await dialog.getByLabel("Reason").fill(`Vrunkel ${id} ${MARKUP}`);
     await dialog.getByLabel("Last day").fill(inDays(400));
     await press(dialog, "Set a lookout");
@@ -297,8 +303,129 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     await post(uruguay, `/v1/records/control-result/${result}/withdraw?${COMMITTED}`, { reason: "overturned" });
     await see(row(brazil, reference), "Withdrawn: Finding overturned");
     await see(row(brazil, reference), `${login("br-rfb", "officer").name} handled an earlier version`);
+    await press(row(brazil, reference), /^Mark as handled/);
+    await see(brazil.getByRole("dialog"), "The result no longer flags declarations.");
+    await press(brazil.getByRole("dialog"), "Cancel");
     await press(row(brazil, reference), /^Dismiss/);
     await cli("--at", "uy-dna", "--account", "supervisor", "agreement", "leave", `s-${id}`);
     await see(brazil, `Uruguay left the sharing agreement s-${id}.`);
   });
 });
+
+story(
+  "a truck's plate reaches a partner only under an annex, and then flags its declaration",
+  async ({ open, step }) => {
+    const truck = `UY-T-${id}`.toUpperCase();
+    const plate = `T7 ${id}`.toUpperCase();
+    const otherSpelling = `t7-${id}`;
+    const inspector = await open("uy-dna", "inspector", "/controls/new");
+    const uruguay = await open("uy-dna", "supervisor", "/favicon.svg");
+    const partner = await open("cl-sna", "officer", "/favicon.svg");
+    const terms = { shares: [{ type: "control-result" }], purposes: ["joint-operation"], valid_from: inDays(0) };
+    await post(uruguay, `/v1/agreements?${COMMITTED}`, { id: `old-${id}`, parties: ["cl-sna", "uy-dna"], terms });
+    await cli("--at", "cl-sna", "--account", "supervisor", "agreement", "sign", `old-${id}`);
+    // The sample agreement `pool` has an annex, so it must not apply during this story.
+    const changePool = (change: string) =>
+      cli("--at", "cl-sna", "--account", "supervisor", "agreement", change, "pool");
+    await changePool("suspend");
+    let path = "";
+
+    await step("the form offers the plate, shows the node's errors, and warns before and after filing", async () => {
+      const field = (label: string) => inspector.getByLabel(label, { exact: true });
+      await field("Reference").fill(truck);
+      await inspector.getByLabel("Physical control").check();
+      const choices = { Direction: "export", "Mode of transport": "3", "Reason for selection": "random", Result: "B1" };
+      for (const [label, code] of Object.entries({
+        ...choices,
+        "Based on": "goods",
+        Type: "tobacco",
+        Severity: "serious",
+      }))
+        await field(label).selectOption(code);
+      await inspector.getByLabel("Place").fill("UYRVY");
+      await press(inspector, "Add a vehicle");
+      await field("Number plate").last().fill("N/A");
+      await inspector.getByLabel("Country of registration").last().fill("uy");
+      await press(inspector, "Add a vessel");
+      await press(inspector, "Add a seal number");
+      await inspector.getByRole("textbox", { name: "Seal number 1" }).fill(`S1-${id}`);
+      await press(inspector, "File the result");
+      await see(inspector, "Vehicle 1 › Number plate: Wrong format.");
+      assert.equal(await field("Number plate").getAttribute("aria-invalid"), "true");
+      await field("Number plate").fill(plate);
+      await press(inspector, "File the result");
+      await see(inspector.getByRole("alert"), /are not shared with .*Chile/);
+      await inspector.setViewportSize({ width: 390, height: 800 });
+      await inspect(inspector, "truck-warning");
+      await press(inspector, "File with these values");
+      await see(inspector, "The result is on the ledger.");
+      await see(inspector, /are not shared with .*Chile/);
+      await inspector.getByRole("link", { name: "Continue" }).click();
+      await see(inspector, `${plate} (Uruguay)`);
+      path = new URL(inspector.url()).pathname;
+      const { record } = await (
+        await inspector.request.get(`/v1/records/control-result/${path.split("/").at(-1)}`)
+      ).json();
+      assert.deepEqual(
+        [record.vehicles, record.vessels, record.seal_numbers],
+        [[{ plate, country: "UY" }], undefined, [`S1-${id}`]],
+      );
+    });
+
+    await step("the partner lacks the plate until it signs a successor", async () => {
+      await partner.goto(path);
+      await see(partner, /cannot see whether this record has them: .*Vehicles/);
+      assert(!(await partner.locator("main").innerText()).includes(plate));
+      await uruguay.goto(`/sharing/propose?replaces=old-${id}`);
+      await uruguay.getByLabel("Short name").fill(`new-${id}`);
+      await uruguay.getByRole("checkbox", { name: "Vehicles, vessels" }).check();
+      await uruguay.getByRole("checkbox", { name: "Operators involved" }).uncheck();
+      await see(uruguay, "so this field is withheld too: Firms known only by name.");
+      await see(uruguay, "shared fields: Vehicles, Vessels, Seal numbers and Transport documents");
+      await press(uruguay, "Propose and sign");
+      await see(uruguay, "Withheld: Operators involved and Firms known only by name.");
+      const signer = await open("cl-sna", "supervisor", `/sharing/agreements/new-${id}`);
+      await press(signer, "Sign");
+      await see(signer.getByRole("dialog"), "Shared under the annex: Vehicles,");
+      await press(signer.getByRole("dialog"), "Sign");
+      await see(signer, "In force between Chile and Uruguay.");
+      // The copy is fetched again without a ledger event.
+      const hasPlate = async (): Promise<boolean> =>
+        (await (await partner.request.get(`/v1/search?q=${otherSpelling}`)).json()).records.length > 0;
+      for (let attempt = 0; attempt < 300 && !(await hasPlate()); attempt++) await partner.waitForTimeout(200);
+      await partner.goto(`/controls?kind=plate&identifier=${otherSpelling}`);
+      await partner.getByRole("link", { name: truck }).click();
+      await see(partner, `${plate} (Uruguay)`);
+    });
+
+    await step("the plate flags the partner's declaration, and can be a lookout", async () => {
+      const dialog = partner.getByRole("dialog");
+      await press(partner, "Set a lookout");
+      await dialog.getByLabel("Reason").fill(`Truck ${id}`);
+      await press(dialog, "Set a lookout");
+      await dialog.waitFor({ state: "detached" });
+      await partner.goto("/analytics/score");
+      await partner.getByLabel("Declaration no.").fill("TRUCK");
+      await partner.getByLabel("Mode of transport").selectOption("3");
+      await partner.getByLabel("HS code").fill("080390");
+      await partner.getByLabel("Number plate").fill(otherSpelling);
+      await press(partner, "Score");
+      await see(partner, /Uruguay.*Same number plate/);
+      await see(partner, `Lookout · Number plate ${plate.replace(" ", "")} (Uruguay)`);
+      await partner.goto("/operators/check");
+      await partner.getByLabel("Paste the list").fill(`plate ${otherSpelling}`);
+      await press(partner, "Check");
+      await see(partner, "1 entry has serious findings. 1 entry has a lookout.");
+      await partner.getByRole("link", { name: "1 finding" }).click();
+      await partner.getByRole("link", { name: truck }).waitFor();
+    });
+
+    await changePool("resume");
+    const { lookouts } = await (await partner.request.get("/v1/lookouts")).json();
+    for (const it of lookouts) if (it.reason.includes(id)) await post(partner, "/v1/lookouts", { end: it.id });
+    await post(uruguay, `/v1/records/control-result/${path.split("/").at(-1)}/withdraw?${COMMITTED}`, {
+      reason: "overturned",
+    });
+    await post(uruguay, `/v1/agreements/new-${id}/leave?${COMMITTED}`, {});
+  },
+);

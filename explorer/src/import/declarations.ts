@@ -1,5 +1,6 @@
 /** Field titles and suggested values for importing a table of customs declarations. */
-import schema from "../../../schemas/declaration/1.json";
+import schema from "../../../schemas/declaration/2.json";
+import { isConveyance } from "../records/conveyances";
 import { isIndex } from "../records/json";
 import { useWords } from "../records/words";
 import { useText } from "../text";
@@ -19,6 +20,7 @@ export function useDeclarationWords(): FieldWords {
     const [role = "", part] = field.split("/");
     if (ROLES.includes(role) && (part === "scheme" || part === "value"))
       return t(`operator.${part}`, { role: words.value("/operators/0/role", role) });
+    if (isConveyance(`/${field}`)) return words.path(`/${field}`);
     if (role === "containers") {
       const container = words.value("/identifiers/0/scheme", "container");
       return part && part !== "0" ? `${container} ${Number(part) + 1}` : container;

@@ -3,6 +3,9 @@ import type { ReactElement } from "react";
 import type { Schemas } from "../api/client";
 import { useText } from "../text";
 import { NodeDetail, Note } from "../ui/feedback";
+import { LinkButton } from "../ui/fields";
+import { Actions, Stack } from "../ui/layout";
+import { isSchemaWarning, SchemaWarning } from "./SchemaWarning";
 
 type Warning = Schemas["FaultAnswer"];
 
@@ -10,14 +13,15 @@ const isAboutModel = (warning: Warning): boolean => warning.pointer === "/select
 const distinctHints = (warnings: Warning[]): string[] => [...new Set(warnings.map((it) => it.hint))];
 
 /**
- * Shows each distinct warning once. The warnings about models share an explanation, and `label` introduces each of the
- * others, which concern units.
+ * Shows each distinct warning once. The warnings about models share an explanation, as do those about partners.
+ * `label` introduces each of the others, which concern units.
  */
 export function FilingWarnings({ warnings, label }: { warnings: Warning[]; label?: string }): ReactElement {
   const t = useText("records");
   const modelHints = distinctHints(warnings.filter(isAboutModel));
   return (
     <>
+      <SchemaWarning warnings={warnings} />
       {modelHints.length > 0 && (
         <Note tone="suspended">
           <p>{t("modelWarning")}</p>
@@ -26,7 +30,7 @@ export function FilingWarnings({ warnings, label }: { warnings: Warning[]; label
           ))}
         </Note>
       )}
-      {distinctHints(warnings.filter((it) => !isAboutModel(it))).map((hint) => (
+      {distinctHints(warnings.filter((it) => !isAboutModel(it) && !isSchemaWarning(it))).map((hint) => (
         <Note key={hint} tone="suspended">
           <p>
             {label} {t("unitWarning")}
@@ -35,5 +39,28 @@ export function FilingWarnings({ warnings, label }: { warnings: Warning[]; label
         </Note>
       ))}
     </>
+  );
+}
+
+/** A record that the node has accepted with warnings. `path` is the page that follows them. */
+export interface Filed {
+  message: string;
+  path: string;
+  warnings: Warning[];
+}
+
+/** The content that replaces a form after a filing with warnings. */
+export function FiledWithWarnings({ message, path, warnings }: Filed): ReactElement {
+  const t = useText("resultEntry");
+  return (
+    <Stack>
+      <p role="status">{message}</p>
+      <FilingWarnings warnings={warnings} />
+      <Actions>
+        <LinkButton kind="primary" href={path}>
+          {t("afterWarnings")}
+        </LinkButton>
+      </Actions>
+    </Stack>
   );
 }

@@ -5,6 +5,7 @@ import { useFieldNames } from "../shared/fieldNames";
 import { useFormat, useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
+import { isConveyance } from "./conveyances";
 import { reload, type RecordProps } from "./record";
 import { isGone } from "./State";
 
@@ -18,7 +19,9 @@ export function Notices({
   const c = useText("common");
   const [path] = useLocation();
   const format = useFormat();
-  const withheld = useFieldNames()(kind.type, record.withheld ?? []);
+  const fieldNames = useFieldNames();
+  const withheld = fieldNames(kind.type, record.withheld?.filter((it) => !isConveyance(it)) ?? []);
+  const withheldConveyances = fieldNames(kind.type, record.withheld?.filter(isConveyance) ?? []);
   const isPermanentlyUnavailable = isGone(record) || record.state === "replaced";
   // Set if the owner has corrected the record, but this node still holds only the version with this number.
   const outdatedVersion = record.replaces_held;
@@ -31,8 +34,10 @@ export function Notices({
         </Note>
       )}
       {record.sharing?.agreements.length === 0 && <Note tone="suspended">{t("uncovered")}</Note>}
-      {record.partial && (
-        <p>{withheld.length > 0 ? t("withheldFields", { list: format.list(withheld) }) : t("partial")}</p>
+      {record.partial && withheld.length + withheldConveyances.length === 0 && <p>{t("partial")}</p>}
+      {record.partial && withheld.length > 0 && <p>{t("withheldFields", { list: format.list(withheld) })}</p>}
+      {record.partial && withheldConveyances.length > 0 && (
+        <p>{t("withheldConveyances", { list: format.list(withheldConveyances) })}</p>
       )}
       {outdatedVersion && (
         <Note tone="suspended">

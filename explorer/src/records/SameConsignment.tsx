@@ -15,6 +15,7 @@ import {
   type RelatedRecord,
   findByConsignment,
   searchableIdentifiers,
+  useKeysHint,
 } from "./consignment";
 import { recordPath } from "./paths";
 import { useWithdrawnLabel } from "./State";
@@ -42,8 +43,9 @@ export function SameConsignment({
   const session = useSession();
   const withdrawnLabel = useWithdrawnLabel();
   // `type` is the type of the records to list, but `at` is the time of the page's own record.
-  const { type, at } = consignment;
-  const hasNothingToShow = searchableIdentifiers(consignment).length === 0 && !linked && !action;
+  const { type, at, keys } = consignment;
+  const keysHint = useKeysHint(consignment);
+  const hasNothingToShow = searchableIdentifiers(consignment).length + keys.length === 0 && !linked && !action;
   const canOpenRecords = Boolean(recordPath(session, { type, member: "", id: "" }));
   if (hasNothingToShow || !canOpenRecords) return null;
   const listsScans = type === "reference-data";
@@ -66,7 +68,7 @@ export function SameConsignment({
           listsScans ? "library" : "controls",
           "consignment",
           searchableIdentifiers(consignment),
-          { at, link: linked?.key },
+          { at, keys, link: linked?.key },
         ]}
         load={load}
         empty={t("noneLinked")}
@@ -93,9 +95,7 @@ export function SameConsignment({
             cell: (row) => (
               <>
                 {row.isLinked && <Status tone="valid">{t("confirmedLink")}</Status>}
-                <p>
-                  <code>{row.shared}</code>
-                </p>
+                <p>{row.shared}</p>
               </>
             ),
           },
@@ -104,7 +104,9 @@ export function SameConsignment({
           rowAction !== undefined && { title: c("actions"), cell: rowAction },
         ]}
       />
-      <small>{t("reused", { days: CONTAINER_DAYS })}</small>
+      <small>
+        {t("reused", { days: CONTAINER_DAYS })} {keysHint}
+      </small>
     </Section>
   );
 }

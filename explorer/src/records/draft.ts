@@ -5,6 +5,8 @@
 import { isObject, type Json, type JsonObject, listAt, put, textAt } from "./json";
 import { merge } from "./merge";
 
+/** The code of road transport (UN/ECE Recommendation 19). */
+const ROAD = "3";
 /** The result codes that require at least one irregularity. */
 const IRREGULAR_RESULT_CODES = ["A4", "A5", "B1", "B3"];
 /**
@@ -17,7 +19,7 @@ export function newEntry(name: string, existingEntries: Json[]): Json {
   if (name === "identifiers") return { scheme: "container" };
   if (name === "lines")
     return { line: Math.max(0, ...existingEntries.map((it) => Number(textAt(it, "/line")) || 0)) + 1 };
-  return name === "via" ? "" : {};
+  return name === "via" || name === "seal_numbers" ? "" : {};
 }
 
 /** Adds a blank entry to the empty lists that an inspector usually fills in. */
@@ -26,14 +28,21 @@ export function withBlankEntries(document: JsonObject): JsonObject {
     "identifiers",
     "operators",
     "lines",
+    ...(document.transport_mode === ROAD ? ["vehicles"] : []),
     ...(IRREGULAR_RESULT_CODES.includes(textAt(document, "/result")) ? ["irregularities"] : []),
   ];
   const emptyLists = lists.filter((name) => listAt(document, `/${name}`).length === 0);
   return emptyLists.reduce((draft, name) => put(draft, `/${name}`, [newEntry(name, [])]), document);
 }
 
+/** Offers a blank vehicle after the user has chosen road transport, and removes it after any other choice. */
+export function vehiclesFor(mode: string, vehicles: Json[] = []): Json[] {
+  if (prune("vehicles", vehicles)) return vehicles;
+  return mode === ROAD ? [newEntry("vehicles", [])] : [];
+}
+
 /** Trims the value of the field `name`, and removes its blank parts. Returns undefined if nothing remains. */
-function prune(name: string, value: Json | undefined): Json | undefined {
+export function prune(name: string, value: Json | undefined): Json | undefined {
   if (typeof value === "string") {
     const text = value.trim();
     return name === "line" && /^\d+$/.test(text) ? Number(text) : text || undefined;

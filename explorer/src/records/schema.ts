@@ -7,8 +7,8 @@ import drugs from "../../../schemas/codes/drug-types.json";
 import irregularities from "../../../schemas/codes/irregularity-types.json";
 import reasons from "../../../schemas/codes/selection-reasons.json";
 import modes from "../../../schemas/codes/transport-modes.json";
-import schema from "../../../schemas/records/control-result/2.json";
-import { isIndex, nameOf, parentOf, steps } from "./json";
+import schema from "../../../schemas/records/control-result/3.json";
+import { isIndex, nameOf, names, parentOf, steps } from "./json";
 
 interface Rule {
   $ref?: string;
@@ -60,10 +60,16 @@ export const fieldsOf = (pointer: string): string[] =>
 export const isRequired = (pointer: string): boolean =>
   ruleAt(parentOf(pointer)).required?.includes(nameOf(pointer)) ?? false;
 
+/** The message key prefixes of the fields whose choices differ from those of another field with the same name. */
+const CHOICE_PREFIXES: Record<string, string> = {
+  "named_operators.role": "firm-roles",
+  "transport_documents.kind": "transport-documents",
+};
+
 /** Returns a field's allowed values and the message key prefix of their labels; undefined for a free-text field. */
 export function choicesAt(pointer: string): { prefix: string; values: string[] } | undefined {
   const { enum: values, "x-codes": list = "" } = ruleAt(pointer);
-  if (values) return { prefix: nameOf(pointer), values };
+  if (values) return { prefix: CHOICE_PREFIXES[names(pointer).join(".")] ?? nameOf(pointer), values };
   const codes = CODE_LISTS[list];
   return codes && { prefix: list, values: codes.map((it) => it.code) };
 }

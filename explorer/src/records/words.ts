@@ -81,6 +81,20 @@ export function useWords(): Words {
     if (!isObject(json)) return formatScalar(pointer, String(json));
     const formatField = (name: string): string => value(`${pointer}/${name}`, json[name]);
     const joinNonEmpty = (separator: string, ...parts: string[]): string => parts.filter(Boolean).join(separator);
+    const withDetail = (text: string, detail: string): string =>
+      text && detail ? `${text} (${detail})` : text || detail;
+    switch (ruleAt(pointer).kind) {
+      case "vehicle":
+        return withDetail(formatField("plate"), formatField("country"));
+      case "vessel": {
+        const number = formatField("imo").replace(/^IMO\s*/i, "");
+        return withDetail(formatField("name"), number && t("imo", { number }));
+      }
+      case "transport_document":
+        return joinNonEmpty(": ", formatField("kind"), withDetail(formatField("number"), formatField("issuer")));
+      case "named_operator":
+        return joinNonEmpty(": ", formatField("role"), withDetail(formatField("name"), formatField("country")));
+    }
     if ("amount" in json) return joinNonEmpty(" ", formatField("amount"), formatField("unit"), formatField("currency"));
     if ("scheme" in json)
       return joinNonEmpty(": ", formatField("role"), joinNonEmpty(" ", formatField("scheme"), textAt(json, "/value")));

@@ -1,7 +1,8 @@
 /**
- * The groups of fields that the agreement form offers. Together they cover every field. Only the command line can
- * select single fields.
+ * The groups of fields that the agreement form offers. With the photos and the annexes, they cover every field. Only
+ * the command line can select single fields.
  */
+import { TRANSPORT_LISTS } from "../records/conveyances";
 import { steps } from "../records/json";
 
 export interface Group {
@@ -22,6 +23,26 @@ export const NOTES = ["/author/remarks", "/irregularities/*/note"];
 
 /** Photos are shared only if an agreement explicitly includes them, so this field is in no group. */
 export const PHOTOS = "/photos";
+
+/** The fields that an agreement shares only if its annex accepts a schema. */
+export interface Annex {
+  schema: string;
+  /** Maps an older field to the annex's fields that the node withholds whenever any part of that field is withheld. */
+  withheldWith: Record<string, string[]>;
+}
+
+const TRANSPORT_FIELDS = TRANSPORT_LISTS.map((it) => `/${it}`);
+
+export const ANNEXES: Partial<Record<string, Annex>> = {
+  "control-result": {
+    schema: "control-result/3",
+    withheldWith: { "/identifiers": TRANSPORT_FIELDS, "/operators": ["/named_operators"] },
+  },
+  "reference-data": { schema: "reference-data/4", withheldWith: { "/identifiers": TRANSPORT_FIELDS } },
+};
+
+/** Returns the fields of a record type that need an annex. */
+export const annexFields = (type: string): string[] => Object.values(ANNEXES[type]?.withheldWith ?? {}).flat();
 
 export const GROUPS: Record<string, Group[]> = {
   aeo: [

@@ -1,4 +1,4 @@
-/** Displays lookouts: the firms and containers that this member wants stopped. */
+/** Displays lookouts: the firms, containers, plates and vessels that this member wants stopped. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../api/client";
@@ -8,19 +8,24 @@ import { Note } from "../ui/feedback";
 
 export type Lookout = Schemas["Lookout"];
 
-/** The firm or container of a lookout. */
-export type Target = Pick<Lookout, "scheme" | "identifier">;
+/** The firm, container, plate or vessel of a lookout. */
+export type Target = Pick<Lookout, "scheme" | "identifier" | "country">;
 
 export const CONTAINER = "container";
+export const PLATE = "plate";
+export const VESSEL = "vessel";
 
 /** Whether the account may set and end lookouts, and mark results as handled for the whole unit. */
 export const useDecidesForUnit = (): boolean => useSession().hasAnyRole("officer", "supervisor");
 
 export function useTargetText(): (target: Target) => string {
-  const t = useText("resultFields");
+  const t = useText("resultFields", "resultLinks");
   const format = useFormat();
-  return ({ scheme, identifier }) =>
-    scheme === CONTAINER ? `${t("scheme.container")} ${identifier}` : format.identifier({ scheme, value: identifier });
+  return ({ scheme, identifier, country }) => {
+    const kind = scheme === CONTAINER ? t("scheme.container") : t.first(`key.${scheme}`);
+    if (!kind) return format.identifier({ scheme, value: identifier });
+    return country ? `${kind} ${identifier} (${format.country(country)})` : `${kind} ${identifier}`;
+  };
 }
 
 /** Returns a function that describes a lookout with its target, reason, author and end. */

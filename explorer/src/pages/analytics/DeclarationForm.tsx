@@ -1,9 +1,12 @@
 /**
- * The form for a declaration with one goods line (schemas/declaration/1.json). It has only the fields that risk models
- * use, and the container and the carrier for the screening.
+ * The form for a declaration with one goods line (schemas/declaration/2.json). It has only the fields that risk models
+ * or the screening use.
  */
 import type { ReactElement } from "react";
 import { useDeclarationWords } from "../../import/declarations";
+import { ConveyanceEditor, NamedFirmFields, TransportFields } from "../../records/ConveyanceFields";
+import { conveyanceFields, type Conveyances, withoutBlankEntries } from "../../records/conveyances";
+import { vehiclesFor } from "../../records/draft";
 import type { Json } from "../../records/json";
 import { useWords } from "../../records/words";
 import { useSchemeOptions } from "../../shared/operators";
@@ -33,7 +36,9 @@ const EMPTY_FORM = {
   ...{ carrierScheme: "", carrier: "", container: "" },
 };
 
-function declarationOf(form: typeof EMPTY_FORM): Json {
+type FormValues = typeof EMPTY_FORM & Conveyances;
+
+function declarationOf(form: FormValues): Json {
   const country = (code: string): string | undefined => code.toUpperCase() || undefined;
   return {
     accepted: new Date().toISOString().replace(/\.\d+/, ""),
@@ -42,6 +47,7 @@ function declarationOf(form: typeof EMPTY_FORM): Json {
     reference: form.reference,
     office: form.office || undefined,
     identifiers: form.container.trim() ? [{ scheme: "container", value: form.container.trim() }] : undefined,
+    ...conveyanceFields(form),
     transport_mode: form.mode,
     route: { departure: country(form.departure) },
     operators: OPERATOR_ROLES.filter((role) => form[role]).map((role) => ({
@@ -66,11 +72,16 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
   const t = useText("analytics");
   const words = useWords();
   const { title } = useDeclarationWords();
-  const { value, bind } = useDraft("declaration", EMPTY_FORM);
+  const draft = useDraft<FormValues>("declaration", EMPTY_FORM);
+  const { value, bind } = draft;
   const countryProps = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
   const amountProps = { optional: true, type: "number", min: 0, step: "any" };
+  function submit(): Promise<void> {
+    draft.set(withoutBlankEntries(value));
+    return onSubmit(async () => entriesOf([declarationOf(value)]));
+  }
   return (
-    <Form submit={t("do.score")} onSubmit={() => onSubmit(async () => entriesOf([declarationOf(value)]))}>
+    <Form submit={t("do.score")} onSubmit={submit}>
       <div className={css.fields}>
         <Input label={title("reference")} required pattern={REFERENCE_PATTERN} {...bind("reference")} />
         <Select
@@ -78,6 +89,7 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
           options={TRANSPORT_MODES.map((it) => [it, words.value("/transport_mode", it)])}
           required
           {...bind("mode")}
+          onChange={(mode) => draft.set({ mode, vehicles: vehiclesFor(mode, value.vehicles) })}
         />
         <Select
           label={title("direction")}
@@ -106,6 +118,9 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
           {...bind("container")}
         />
       </div>
+      <ConveyanceEditor draft={draft}>
+        <TransportFields />
+      </ConveyanceEditor>
       {OPERATOR_ROLES.map((role) => (
         <div key={role} className={css.fields}>
           <Input label={title(`${role}/value`)} optional maxLength={64} {...bind(role)} />
@@ -117,6 +132,9 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
           />
         </div>
       ))}
+      <ConveyanceEditor draft={draft}>
+        <NamedFirmFields />
+      </ConveyanceEditor>
     </Form>
   );
 }

@@ -4,6 +4,7 @@
  */
 import { api, ApiError, cutOffSince, type CachedResult, ok, type Schemas } from "../../api/client";
 import type { PreviewRow, RowError } from "../../import/reading";
+import { isConveyance } from "../../records/conveyances";
 import { type Json, textAt } from "../../records/json";
 import type { FindingGaps } from "../../shared/findings";
 import { mergeWarnings, type Warning } from "./card";
@@ -67,6 +68,8 @@ export const inInputOrder = (a: Entry, b: Entry): number =>
 export const errorsOf = ({ lines, position, declaration }: Entry, faults: Schemas["FaultAnswer"][]): RowError[] =>
   faults.map(({ code, pointer, hint }) => ({
     ...{ line: lines[0] ?? 0, position, code, field: pointer },
+    // With these two fields, the error shows the title of a plate or a similar field, and advice on its format.
+    ...(isConveyance(pointer) && { pointer, lacksColumn: true }),
     ...{ value: textAt(declaration, pointer).slice(0, MAX_VALUE_LENGTH), reason: hint, hint: "" },
   }));
 

@@ -8,11 +8,13 @@ import { type ReactElement, type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import { ApiError, queries } from "../../api/client";
 import { useSession } from "../../api/session";
+import { isConveyance } from "../../records/conveyances";
 import { EraseCopy, EraseReplaced } from "../../records/Erase";
 import { textAt } from "../../records/json";
 import { recordPath } from "../../records/paths";
 import { documentOf } from "../../records/record";
 import { HolderReads, HolderState, State } from "../../records/State";
+import { useWords } from "../../records/words";
 import { LookoutNote } from "../../shared/lookouts";
 import { useFormat, useText } from "../../text";
 import { Export } from "../../ui/Export";
@@ -324,11 +326,12 @@ function Version({ mention }: MentionProps): ReactElement {
 }
 
 function Matches({ mention }: MentionProps): ReactElement {
+  const words = useWords();
   return (
     <div className={css.lines}>
       {mention.places.map((pointer) => (
         <p key={pointer} className={css.entry}>
-          <small>{fieldPath(pointer)}</small>
+          <small>{isConveyance(pointer) ? words.path(pointer) : fieldPath(pointer)}</small>
           <br />
           <span dir="auto">{textAt(documentOf(mention), pointer)}</span>
         </p>

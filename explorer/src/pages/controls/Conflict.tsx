@@ -4,6 +4,7 @@ import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
 import { Changes } from "../../records/Changes";
 import type { Edit } from "../../records/draft";
+import { useEditor } from "../../records/inputs";
 import { get, type Json, type JsonObject } from "../../records/json";
 import { type } from "../../records/results";
 import { useWords } from "../../records/words";
@@ -12,7 +13,6 @@ import { Loaded, Note } from "../../ui/feedback";
 import { Button, Check } from "../../ui/fields";
 import { Stack } from "../../ui/layout";
 import { allPages } from "../../ui/tables";
-import { useEditor } from "./inputs";
 
 export function Conflict({ id, edit }: { id: string; edit: Edit }): ReactElement {
   const { began: startVersion, follows: newestVersion, base: newestDocument } = edit;

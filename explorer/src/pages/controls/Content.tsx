@@ -14,7 +14,8 @@ const CONTROL_FIELDS = pointers(
   "reference result kind controlled entered office place controls seals measures recovered",
 );
 const CONSIGNMENT_FIELDS = pointers(
-  "identifiers direction transport_mode route/departure route/via route/destination operators hs_edition",
+  "identifiers vehicles vessels seal_numbers transport_documents direction transport_mode " +
+    "route/departure route/via route/destination operators named_operators hs_edition",
 );
 
 /** All fields that the document can have, under their headings. */

@@ -2,34 +2,36 @@
 import { type KeyboardEvent, type ReactElement, useRef, useState } from "react";
 import { flushSync } from "react-dom";
 import { useLocation } from "wouter";
-import { api, requireFiled, ok, type Schemas, WAIT } from "../../api/client";
+import { api, requireFiled, ok, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
-import { type Edit, now, rebaseEdit, withoutBlanks, withBlankEntries } from "../../records/draft";
-import { FilingWarnings } from "../../records/FilingWarnings";
+import { conveyancesOf, hasNewConveyances, TRANSPORT_LISTS } from "../../records/conveyances";
+import { type Edit, now, rebaseEdit, vehiclesFor, withoutBlanks, withBlankEntries } from "../../records/draft";
+import { type Filed, FiledWithWarnings } from "../../records/FilingWarnings";
+import { EditorContext, type ValidationError, useValidationErrorText } from "../../records/inputs";
 import { get, isEqual, isWithin, type Json, type JsonObject, listAt, parentOf, put, textAt } from "../../records/json";
 import { isProposed } from "../../records/proposals";
 import { documentOf } from "../../records/record";
 import { type Id, pathOf, reload, type Result, type, useResult } from "../../records/results";
 import { ruleAt } from "../../records/schema";
+import { useSchemaConfirmation } from "../../records/SchemaWarning";
 import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { announce, Loaded, Note } from "../../ui/feedback";
-import { LinkButton } from "../../ui/fields";
 import { Form, FormDialog } from "../../ui/forms";
-import { Actions, Page, Stack } from "../../ui/layout";
+import { Page } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { Conflict } from "./Conflict";
 import css from "./controls.module.css";
 import { EntryFields } from "./EntryFields";
-import { EditorContext, type ValidationError, useValidationErrorText } from "./inputs";
 
 /**
- * The form for a new result that follows up on a partner's result. Only the consignment's identifiers are copied,
- * because the other data belongs to the partner.
+ * The form for a new result that follows up on a partner's result. Only the values that identify the consignment
+ * are copied, because the other data belongs to the partner.
  */
 export function FollowUp(id: Id): ReactElement {
   const prefill = (result: Result): JsonObject => ({
     identifiers: listAt(documentOf(result), "/identifiers"),
+    ...conveyancesOf(documentOf(result), TRANSPORT_LISTS),
     selection: { reason: "intelligence" },
     prompted_by: { ...id },
   });
@@ -119,12 +121,14 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
   const clashes = edit.clashes.filter((it) => !isEqual(get(withoutBlanks(document), it), get(edit.base, it)));
   const [faults, setFaults] = useState<ValidationError[]>([]);
   const [discarding, setDiscarding] = useState(false);
-  // Set if the node accepted the result with warnings. `path` is the page that follows them.
-  const [filed, setFiled] = useState<{ message: string; path: string; warnings: Schemas["FaultAnswer"][] }>();
+  const [filed, setFiled] = useState<Filed>();
+  const addsConveyances = hasNewConveyances(conveyancesOf(document), correctedId && initial);
+  const confirmation = useSchemaConfirmation(addsConveyances);
   const frame = useRef<HTMLDivElement>(null);
 
   function change(pointer: string, value: Json | undefined): void {
     const changed = put(document, pointer, value);
+    if (pointer === "/transport_mode") changed.vehicles = vehiclesFor(String(value), listAt(changed, "/vehicles"));
     draft.set({ ...edit, document: pointer === "/result" ? withBlankEntries(changed) : changed });
     // Choosing the register also resolves a firm.
     const resolves = (it: ValidationError): boolean =>
@@ -164,7 +168,10 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
     const record = put(put(sentDocument, "/entered", undefined), "/author/pseudonym", undefined);
     const params = { path: { type }, query: { ...WAIT.query, complete: true } };
     const body = { records: [record], follows: [follows] };
-    const [filingResult] = (await ok(api.POST("/v1/records/{type}", { params, body }))).results;
+    const send = async (mode?: "check") =>
+      (await ok(api.POST("/v1/records/{type}", { params, body: { ...body, mode } }))).results[0];
+    if (addsConveyances && confirmation.interrupts(await send("check"))) return setFaults([]);
+    const filingResult = await send();
     if (filingResult?.faults?.length) return showErrors(sentDocument, withoutEntryTime(filingResult.faults));
     if (filingResult?.error?.code === "not-newest" || filingResult?.error?.code === "record-withdrawn") {
       // `readNewest` is absent for a new result. These errors then mean that its reference is already taken.
@@ -197,22 +204,14 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
   if (filed)
     return (
       <div ref={frame} className={css.form} tabIndex={-1}>
-        <Stack>
-          <p role="status">{filed.message}</p>
-          <FilingWarnings warnings={filed.warnings} />
-          <Actions>
-            <LinkButton kind="primary" href={filed.path}>
-              {t("afterWarnings")}
-            </LinkButton>
-          </Actions>
-        </Stack>
+        <FiledWithWarnings {...filed} />
       </div>
     );
   return (
     <div ref={frame} className={css.form} tabIndex={-1} onKeyDown={submitOnControlEnter}>
       <EditorContext value={{ document, faults, clashes, change }}>
         <Form
-          submit={t(correctedId ? "fileCorrection" : "file")}
+          submit={confirmation.submit ?? t(correctedId ? "fileCorrection" : "file")}
           onSubmit={submit}
           cancel={t("discardDraft")}
           onCancel={() => setDiscarding(true)}
@@ -220,6 +219,7 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
           {correctedId && follows > edit.began && <Conflict key={follows} id={correctedId.id} edit={edit} />}
           {faults.length > 0 && <ErrorSummary faults={faults} />}
           <EntryFields correcting={Boolean(correctedId)} />
+          {confirmation.note}
         </Form>
       </EditorContext>
       {discarding && (

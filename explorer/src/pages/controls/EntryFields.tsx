@@ -1,11 +1,12 @@
 /** The fields of the entry form, in the order in which an inspector learns the facts during a control. */
 import { Fragment, type ReactElement } from "react";
+import { NamedFirmFields, TransportFields } from "../../records/ConveyanceFields";
+import { Choices, Entries, Grid, SchemaField, MoreFields, useEditor } from "../../records/inputs";
 import { textAt } from "../../records/json";
 import { categoryOf, fieldsOf } from "../../records/schema";
 import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { Section, Stack } from "../../ui/layout";
-import { Choices, Entries, Grid, SchemaField, MoreFields, useEditor } from "./inputs";
 import { OperatorField } from "./OperatorField";
 import { PhotoFields } from "./Photos";
 import { Prompt } from "./Prompt";
@@ -42,7 +43,9 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
             </Grid>
           )}
         </Entries>
+        <TransportFields />
         <Entries pointer="/operators">{(path) => <OperatorField pointer={path} />}</Entries>
+        <NamedFirmFields />
         <Entries pointer="/lines">{(path) => <Line pointer={path} />}</Entries>
         <MoreFields title={t("moreConsignment")} fields={childPointers("", "office hs_edition route")}>
           <Grid>{schemaFields("", "office route/departure route/destination hs_edition")}</Grid>

@@ -1,20 +1,23 @@
 /** The list of this member's lookouts, and the forms that set and end them. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
-import { api, ok, type Schemas } from "../../api/client";
+import { api, ApiError, ok, type Schemas } from "../../api/client";
+import { fieldOf, InputError } from "../../api/fields";
 import { refresh } from "../../api/live";
 import { type JsonObject, listAt, textAt } from "../../records/json";
 import { useRolesText } from "../../shared/findings";
 import {
   CONTAINER,
   type Lookout,
+  PLATE,
   type Target,
   useDecidesForUnit,
   useLookoutText,
   useTargetText,
+  VESSEL,
 } from "../../shared/lookouts";
 import { useSchemeOptions } from "../../shared/operators";
-import { isoDay, useText } from "../../text";
+import { isoDay, useCountries, useText } from "../../text";
 import { announce, Loaded, Note } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
@@ -27,6 +30,11 @@ import css from "./controls.module.css";
 /** The number of rows that the table adds at a time. The node returns all lookouts in one response. */
 const PAGE_ROWS = 50;
 const MAX_REASON_LENGTH = 200;
+const MAX_IDENTIFIER_LENGTH = 64;
+const MAX_NAME_LENGTH = 200;
+
+/** Removes case and separators for the list's filter, because the node returns identifiers without them. */
+const searchText = (text: string): string => text.toLowerCase().replace(/[\s.-]/g, "");
 
 async function changeLookouts(body: Schemas["LookoutForm"]): Promise<void> {
   await ok(api.POST("/v1/lookouts", { body }));
@@ -45,7 +53,7 @@ export function Lookouts(): ReactElement {
   const [isAdding, setAdding] = useState(false);
   const [ending, setEnding] = useState<{ id: string; text: string }>();
   const matchesSearch = (it: Lookout): boolean =>
-    [it.identifier, it.reason, it.author].some((text) => text.toLowerCase().includes(search.trim().toLowerCase()));
+    [it.identifier, it.reason, it.author].some((text) => searchText(text).includes(searchText(search)));
   const endButton = (id: string, name: string, text: string): ReactElement => (
     <Button aria-label={`${t("end")}: ${name}`} onClick={() => setEnding({ id, text })}>
       {t("end")}
@@ -119,24 +127,41 @@ export function Lookouts(): ReactElement {
   );
 }
 
-/** A firm or container of a control result. `roles` is empty for a container. */
+/** A possible target in a control result. Only a firm has `roles`. */
 type NamedTarget = Target & { roles: string[] };
 
-const keyOf = ({ scheme, identifier }: Target): string => `${scheme} ${identifier}`;
+const keyOf = ({ scheme, identifier, country }: Target): string =>
+  [scheme, identifier, country].filter(Boolean).join(" ");
 
-/** Returns each firm and container of a control result once, unless its owner withholds the identifier. */
+/** Returns each firm, container, plate and vessel of a control result once, unless its owner withholds the value. */
 function targetsOf(document: JsonObject): NamedTarget[] {
   const containers = listAt(document, "/identifiers").filter((it) => textAt(it, "/scheme") === CONTAINER);
+  const entries: NamedTarget[] = [
+    ...[...listAt(document, "/operators"), ...containers].map((it) => ({
+      scheme: textAt(it, "/scheme"),
+      identifier: textAt(it, "/value"),
+      roles: [textAt(it, "/role")],
+    })),
+    ...listAt(document, "/vehicles").map((it) => ({
+      scheme: PLATE,
+      identifier: textAt(it, "/plate"),
+      country: textAt(it, "/country") || undefined,
+      roles: [],
+    })),
+    // A declaration may name a vessel in either way, so both are offered.
+    ...listAt(document, "/vessels").flatMap((vessel) =>
+      ["/imo", "/name"].map((it) => ({ scheme: VESSEL, identifier: textAt(vessel, it), roles: [] })),
+    ),
+  ];
   const targets = new Map<string, NamedTarget>();
-  for (const entry of [...listAt(document, "/operators"), ...containers]) {
-    const target = { scheme: textAt(entry, "/scheme"), identifier: textAt(entry, "/value") };
-    const roles = [...(targets.get(keyOf(target))?.roles ?? []), textAt(entry, "/role")];
-    if (target.scheme && target.identifier) targets.set(keyOf(target), { ...target, roles });
+  for (const target of entries.filter((it) => it.scheme && it.identifier)) {
+    const roles = [...(targets.get(keyOf(target))?.roles ?? []), ...target.roles];
+    targets.set(keyOf(target), { ...target, roles });
   }
   return [...targets.values()];
 }
 
-/** The button that sets a lookout on a firm or a container of a control result. */
+/** The button that sets a lookout on a firm, container, plate or vessel of a control result. */
 export function SetLookout({ resultId, document }: { resultId: string; document: JsonObject }): ReactElement | null {
   const t = useText("lookouts");
   const [isOpen, setOpen] = useState(false);
@@ -152,22 +177,32 @@ export function SetLookout({ resultId, document }: { resultId: string; document:
 
 interface DialogProps {
   draftName: string;
-  /** The firms and containers to choose from. Without this list, the user types an identifier. */
+  /** The targets to choose from. Without this list, the user types an identifier. */
   targets?: NamedTarget[];
   onClose: () => void;
 }
 
 function LookoutDialog({ draftName, targets, onClose }: DialogProps): ReactElement {
-  const t = useText("lookouts", "watch", "resultFields", "common");
+  const t = useText("lookouts", "watch", "resultFields", "resultLinks", "advice", "common");
+  const countries = useCountries();
   const schemes = useSchemeOptions();
   const targetText = useTargetText();
   const rolesText = useRolesText();
   const target = targets?.length === 1 ? targets.map(keyOf).join() : "";
-  const draft = useDraft(draftName, { target, scheme: CONTAINER, identifier: "", reason: "", until: "" });
+  const draft = useDraft(draftName, { target, scheme: CONTAINER, identifier: "", country: "", reason: "", until: "" });
+  const isPlate = draft.value.scheme === PLATE;
+  const isVessel = draft.value.scheme === VESSEL;
   async function submit(): Promise<void> {
     const { target, reason, until } = draft.value;
-    const { scheme, identifier } = targets?.find((it) => keyOf(it) === target) ?? draft.value;
-    await changeLookouts({ scheme, identifier, reason, until: until || undefined });
+    const { scheme, identifier, country } = targets?.find((it) => keyOf(it) === target) ?? draft.value;
+    const plateCountry = (scheme === PLATE && country) || undefined;
+    try {
+      await changeLookouts({ scheme, identifier, country: plateCountry, reason, until: until || undefined });
+    } catch (error) {
+      const isInvalid = error instanceof ApiError && error.code === "invalid-field" && fieldOf(error) === "identifier";
+      if (isInvalid && scheme === PLATE) throw new InputError("identifier", t("wrong-form.plate"));
+      throw isInvalid && scheme === VESSEL ? new InputError("identifier", t("badVessel")) : error;
+    }
     draft.clear();
     announce(t("added"));
   }
@@ -186,11 +221,31 @@ function LookoutDialog({ draftName, targets, onClose }: DialogProps): ReactEleme
         <>
           <Select
             label={t("firmScheme")}
-            options={[[CONTAINER, t("scheme.container")], ...schemes]}
+            options={[
+              [CONTAINER, t("scheme.container")],
+              [PLATE, t("key.plate")],
+              [VESSEL, t("key.vessel")],
+              ...schemes,
+            ]}
             blank={false}
             {...draft.bind("scheme")}
           />
-          <Input label={t("firmIdentifier")} required maxLength={64} {...draft.bind("identifier")} />
+          <Input
+            label={t(isPlate ? "key.plate" : isVessel ? "vesselValue" : "firmIdentifier")}
+            required
+            maxLength={isVessel ? MAX_NAME_LENGTH : MAX_IDENTIFIER_LENGTH}
+            {...draft.bind("identifier")}
+          />
+          {isPlate && (
+            <Select
+              label={t("field.vehicles.country")}
+              hint={t("countryHint")}
+              options={countries}
+              blank={t("anyCountry")}
+              optional
+              {...draft.bind("country")}
+            />
+          )}
         </>
       )}
       <Input

@@ -3,13 +3,13 @@ import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { useFaultHint } from "../../records/advice";
+import { Grid, SchemaField, useEditor, useValidationErrorText } from "../../records/inputs";
+import inputCss from "../../records/inputs.module.css";
 import { get, type JsonObject, textAt } from "../../records/json";
 import { useFormat, useText } from "../../text";
 import { ErrorNote } from "../../ui/feedback";
 import { Button, Input } from "../../ui/fields";
 import { Member } from "../../ui/marks";
-import css from "./controls.module.css";
-import { Grid, SchemaField, useEditor, useValidationErrorText } from "./inputs";
 
 type Holder = Schemas["AuthorizationRow"];
 type LookupResult = Schemas["CheckedAnswer"] & { canReadNames: boolean };
@@ -72,7 +72,7 @@ export function OperatorField({ pointer }: { pointer: string }): ReactElement {
   return (
     <Grid>
       <SchemaField pointer={`${pointer}/role`} />
-      <div className={css.wide}>
+      <div className={inputCss.wide}>
         <Input
           label={t("firm")}
           hint={(fault && hintOf(fault)) || t("firmHint")}

@@ -3,6 +3,8 @@ import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import { baseUrl } from "../../api/client";
 import { digestOf, upload } from "../../api/files";
+import { SchemaField, useEditor } from "../../records/inputs";
+import inputCss from "../../records/inputs.module.css";
 import { type Json, type JsonObject, listAt, textAt } from "../../records/json";
 import { type } from "../../records/results";
 import { useText } from "../../text";
@@ -11,7 +13,6 @@ import { Button, Field } from "../../ui/fields";
 import { FileDrop } from "../../ui/FileDrop";
 import { Section } from "../../ui/layout";
 import css from "./controls.module.css";
-import { SchemaField, useEditor } from "./inputs";
 
 /** The limits that the schema of a control result sets: the number of photos, and the size of each photo. */
 const MAX_PHOTOS = 20;
@@ -97,7 +98,7 @@ export function PhotoFields(): ReactElement {
     },
   });
   return (
-    <div className={css.entries}>
+    <div className={inputCss.entries}>
       {photos.map((photo, index) => (
         <fieldset key={textAt(photo, "/sha256")} aria-label={t("entry.photos", { n: index + 1 })}>
           <SchemaField pointer={`/photos/${index}/caption`} label={t("captionOf", { n: index + 1 })} optional />

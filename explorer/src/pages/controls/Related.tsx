@@ -1,12 +1,12 @@
 /**
- * The results that are related to a control result: its follow-up controls, and results on the same consignment or
- * firm.
+ * The results that are related to a control result: its follow-up controls, and results on the same consignment,
+ * vehicle or firm.
  */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
-import { CONTAINER_DAYS, findByConsignment, type Row } from "../../records/consignment";
+import { CONTAINER_DAYS, findByConsignment, type Row, useConsignment, useKeysHint } from "../../records/consignment";
 import { type JsonObject, listAt, textAt } from "../../records/json";
 import { useOutlineWords } from "../../records/outline";
 import { factsOf, type Id, pathOf, type Result, toneOf, type } from "../../records/results";
@@ -38,11 +38,8 @@ export function Related({ resultId, document }: { resultId: Id; document: JsonOb
   const format = useFormat();
   const { member } = useSession();
   const outline = useOutlineWords();
-  const consignment = {
-    type,
-    identifiers: listAt(document, "/identifiers"),
-    at: textAt(document, "/controlled"),
-  } as const;
+  const consignment = useConsignment(type, document, textAt(document, "/controlled"));
+  const keysHint = useKeysHint(consignment);
   const traders = listAt(document, "/operators")
     .filter((it) => TRADER_ROLES.includes(textAt(it, "/role")))
     .map((it) => ({ scheme: textAt(it, "/scheme"), value: textAt(it, "/value") }))
@@ -96,7 +93,7 @@ export function Related({ resultId, document }: { resultId: Id; document: JsonOb
         ]}
       />
       <small>
-        {t("relatedHint", { days: CONTAINER_DAYS, count: RESULTS_PER_FIRM })}{" "}
+        {t("relatedHint", { days: CONTAINER_DAYS, count: RESULTS_PER_FIRM })} {keysHint}{" "}
         {firms.length > 0 && (
           <Link href={`/controls?${new URLSearchParams({ operator: firms.map(([it]) => it).join(",") })}`}>
             {t("allOfFirms")}

@@ -1,6 +1,8 @@
 /** The filters of the list of control results. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
+import { KEY_KINDS } from "../../records/conveyances";
+import inputCss from "../../records/inputs.module.css";
 import { ResultList } from "../../records/ResultList";
 import { FINDINGS } from "../../records/results";
 import { CATEGORIES } from "../../records/schema";
@@ -48,7 +50,7 @@ const FILTERS = [
  * default scheme is `ucr` (Unique Consignment Reference).
  */
 function withScheme(input: string): string {
-  if (/^(container|mrn|ucr|parcel)[ :]/i.test(input)) return input;
+  if (/^(container|mrn|ucr|parcel|plate|vessel|seal|transport-document|name)[ :]/i.test(input)) return input;
   const value = input.replace(/[\s./-]/g, "").toUpperCase();
   const patterns = {
     container: /^[A-Z]{3}[UJZ]\d{7}$/,
@@ -67,9 +69,11 @@ export function Results(): ReactElement {
   const members = useMembers();
   const words = useWords();
   const countries = useCountries();
-  const filters = useFilters(...FILTERS, "subjects");
+  const filters = useFilters(...FILTERS, "kind", "subjects");
   const schemes = useSchemeOptions();
-  const { identifier, operator, hs, withdrawn, subjects, ...otherFilters } = filters.value;
+  const { identifier, kind: chosenKind, operator, hs, withdrawn, subjects, ...otherFilters } = filters.value;
+  // The kind of a plate or a similar value cannot be guessed from its format, so the user chooses it.
+  const kind = KEY_KINDS.find((it) => it === chosenKind);
   // The list normally includes withdrawn results. A filter on findings hides them, so the option to include them is
   // offered only with such a filter.
   const hasFindingFilter = Boolean(
@@ -77,7 +81,7 @@ export function Results(): ReactElement {
   );
   const query = {
     ...otherFilters,
-    identifier: operator ?? (identifier && withScheme(identifier)),
+    identifier: operator ?? (identifier && (kind ? `${kind} ${identifier}` : withScheme(identifier))),
     withdrawn: (hasFindingFilter && withdrawn === "true") || undefined,
     subjects: subjects === "true" || undefined,
     hs: hs?.replace(/[\s.]/g, ""),
@@ -97,12 +101,21 @@ export function Results(): ReactElement {
     <>
       <div role="search" aria-label={t("title")}>
         <FilterBar
-          filters={{ ...filters.value, text: undefined }}
+          filters={{ ...filters.value, text: undefined, kind: undefined }}
           search={<TextFilter label={t("referenceOrWords")} {...filters.bind("text")} />}
           className={css.folded}
         >
           <div className={css.filters}>
-            <TextFilter label={t("identifier")} {...filters.bind("identifier")} />
+            <Select
+              label={linkText("searchBy")}
+              blank={t("identifier")}
+              options={linkText.options("key")}
+              {...filters.bind("kind")}
+            />
+            <TextFilter
+              label={!kind ? t("identifier") : linkText(kind === "vessel" ? "vesselValue" : `key.${kind}`)}
+              {...filters.bind("identifier")}
+            />
             <TextFilter label={linkText("operator")} placeholder="eori NL555000111" {...filters.bind("operator")} />
             <TextFilter label={t("field.hs")} {...filters.bind("hs")} />
             <Select
@@ -127,7 +140,10 @@ export function Results(): ReactElement {
             <DayInput label={t("until")} {...filters.bind("until")} />
           </div>
           {/* Open the group if one of its filters is set. Do not close it when the user clears the last one. */}
-          <details className={css.more} ref={(details) => void (details && hasPrivateFilter && (details.open = true))}>
+          <details
+            className={inputCss.more}
+            ref={(details) => void (details && hasPrivateFilter && (details.open = true))}
+          >
             <summary>{t("seizureFilters")}</summary>
             <div>
               <div className={css.filters}>
@@ -142,7 +158,7 @@ export function Results(): ReactElement {
               </div>
             </div>
           </details>
-          {!operator && !otherFilters.text && !hasPrivateFilter && (
+          {!operator && !(kind && identifier) && !otherFilters.text && !hasPrivateFilter && (
             <Check
               label={linkText("withSubjects")}
               checked={subjects === "true"}

@@ -3,6 +3,7 @@ import { readFields } from "precinto";
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
 import { Approvals } from "../../records/Approvals";
+import { useTransportFacts } from "../../records/ConveyanceFacts";
 import { Fields } from "../../records/Fields";
 import { get, type Json, type JsonObject, listAt, textAt } from "../../records/json";
 import { documentOf } from "../../records/record";
@@ -42,6 +43,7 @@ function ProposedScan({ id, document }: { id: string; document: JsonObject }): R
   const t = useText("images", "common");
   const codeText = useText("codes");
   const { member } = useSession();
+  const transportFacts = useTransportFacts(document);
   const threats = listAt(document, "/goods/irregularities").map((it) =>
     codeText.code("irregularity-types", String(it)),
   );
@@ -91,6 +93,7 @@ function ProposedScan({ id, document }: { id: string; document: JsonObject }): R
               .map((it) => textAt(it, "/value"))
               .join(", "),
           ],
+          ...transportFacts,
           [
             t("annotations"),
             [...new Set(labels)].map((label) => `${label} (${labels.filter((it) => it === label).length})`).join(", "),

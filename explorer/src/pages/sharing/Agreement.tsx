@@ -22,7 +22,7 @@ import { Button, LinkButton } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Member, Status, Time, useMembers, Verdict } from "../../ui/marks";
-import { AgreementLink, Terms } from "./parts";
+import { AgreementLink, Terms, useAnnexText } from "./parts";
 import css from "./sharing.module.css";
 import { TermChanges } from "./TermChanges";
 
@@ -40,12 +40,13 @@ export function Agreement({ id }: { id: string }): ReactElement {
             <Columns margin={<Parties agreement={agreement} agreements={agreements} />}>
               <Stack>
                 <AgreementVerdict agreement={agreement} agreements={agreements} />
+                <UnknownClauses agreement={agreement} />
                 <Steps agreement={agreement} />
               </Stack>
               <Changes agreement={agreement} />
               <Section title={t("terms")}>
                 <p>{t(agreement.terms.shares.length > 0 ? "termsLead" : "textLead")}</p>
-                <Terms terms={agreement.terms} />
+                <Terms agreement={agreement} />
                 <Flags agreement={agreement} />
               </Section>
             </Columns>
@@ -67,6 +68,29 @@ function Flags({ agreement: { permits_flags } }: { agreement: AgreementData }): 
   const t = useText("sharing");
   if (typeof permits_flags !== "boolean") return null;
   return permits_flags ? <Note>{t("permitsFlags")}</Note> : <Note tone="suspended">{t("noFlags")}</Note>;
+}
+
+/** Warns that the agreement has clauses of a later release. */
+function UnknownClauses({ agreement: { unknown_clauses } }: { agreement: AgreementData }): ReactElement | null {
+  const t = useText("sharing");
+  if (!unknown_clauses?.length) return null;
+  return (
+    <Note tone="ended">
+      <p>{t("unknownClauses")}</p>
+      <p className={css.digest}>{t("unknownClauseList", { list: unknown_clauses.join(", ") })}</p>
+    </Note>
+  );
+}
+
+/** Lists what the annex shares, because a signature confirms the annex. */
+function AnnexSummary({ agreement }: { agreement: AgreementData }): ReactElement {
+  const t = useText("sharing");
+  const annexText = useAnnexText();
+  return (
+    <Facts
+      items={agreement.terms.shares.map((share) => [t.code("type", share.type), annexText({ agreement, share })])}
+    />
+  );
 }
 
 function AgreementVerdict({ agreement, agreements }: Props): ReactElement {
@@ -128,13 +152,15 @@ function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null
   const t = useText("sharing", "common");
   const { member, hasAnyRole } = useSession();
   const [openStep, setOpenStep] = useState<Step>();
-  const steps = stepsOf(agreement, member);
   // "initial" is a verb here: the first of two supervisors initials (pre-approves) the agreement.
   const isSigningStep = (step: Step): boolean => step === "sign" || step === "initial";
+  // The node refuses to sign clauses that it does not know.
+  const steps = stepsOf(agreement, member).filter((it) => !isSigningStep(it) || !agreement.unknown_clauses?.length);
   async function submit(step: Step): Promise<void> {
     const path = { id: agreement.id, change: isSigningStep(step) ? "sign" : step };
+    const query = { ...WAIT.query, annex: (isSigningStep(step) && agreement.annex) || undefined };
     try {
-      requireCommitted(await ok(api.POST("/v1/agreements/{id}/{change}", { params: { ...WAIT, path } })));
+      requireCommitted(await ok(api.POST("/v1/agreements/{id}/{change}", { params: { path, query } })));
     } catch (error) {
       // The supervisor who initialled an agreement must not also sign it. The API does not say who that was, so the
       // page explains the error instead of hiding the button.
@@ -170,6 +196,7 @@ function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null
             )}
           </p>
           {isSigningStep(openStep) && <Flags agreement={agreement} />}
+          {isSigningStep(openStep) && agreement.annex && <AnnexSummary agreement={agreement} />}
           {isSigningStep(openStep) && <Changes agreement={agreement} />}
           {isSigningStep(openStep) && agreement.terms.text && (
             <p className={css.digest}>

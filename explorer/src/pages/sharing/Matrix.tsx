@@ -9,7 +9,7 @@ import { useFormat, useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
 import { Member, Status, useMembers, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { agreementPath } from "./parts";
+import { agreementPath, allWithheld } from "./parts";
 import css from "./sharing.module.css";
 
 type Grant = Schemas["GrantAnswer"];
@@ -98,14 +98,16 @@ function Cell({ grants }: { grants: Grant[] }): ReactElement {
   if (shownGrants.length === 0) return <small>{t("nothing")}</small>;
   return (
     <ul>
-      {shownGrants.map(({ type, reason, agreement, share }) => {
+      {shownGrants.map(({ type, reason, agreement, share, also_withheld }) => {
         const label = t.code("type", type);
         const temporaryState = STATE_BY_TEMPORARY_REASON[reason];
         const limits = [share?.chapters, share?.categories, share?.aeo_types, share?.aeo_roles];
+        const withheld = share ? allWithheld(share, also_withheld) : [];
         const notes = [
           temporaryState && t(`state.${temporaryState}`),
           limits.some((it) => it?.length) && t("someRecords"),
-          share?.withheld?.length && t("withheldCount", { count: share.withheld.length }),
+          withheld.length && t("withheldCount", { count: withheld.length }),
+          withheld.includes("/vehicles") && t("withoutPlates"),
         ];
         return (
           <li key={type}>

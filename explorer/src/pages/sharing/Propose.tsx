@@ -5,7 +5,7 @@ import { useLocation } from "wouter";
 import { api, ApiError, requireCommitted, ok, queries, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
 import { type Agreement, AGREEMENTS, partyOf } from "../../shared/agreements";
-import { GROUPS, NOTES } from "../../shared/fieldGroups";
+import { ANNEXES, GROUPS, NOTES } from "../../shared/fieldGroups";
 import { isoDay, useText } from "../../text";
 import { announce, ErrorNote, Loaded, Note } from "../../ui/feedback";
 import { Button, Check, Checks, Input, Select } from "../../ui/fields";
@@ -56,8 +56,16 @@ export function Propose(): ReactElement {
   );
 }
 
-function toRuleEntry({ type, chapters, ...rule }: Schemas["ShareForm"]): [string, Rule] {
-  return [type, { ...rule, chapters: chapters?.join(", ") }];
+function rulesOf({ shares, schemas = [] }: Schemas["TermsForm"]): Record<string, Rule> {
+  const entries = shares.map(({ type, chapters, ...rule }): [string, Rule] => {
+    const annex = schemas.some((it) => it === ANNEXES[type]?.schema);
+    return [type, { ...rule, chapters: chapters?.join(", "), annex }];
+  });
+  return Object.fromEntries(entries);
+}
+
+function shareOf(type: string, { chapters, annex, ...rule }: Rule = {}): Schemas["ShareForm"] {
+  return { ...rule, type, chapters: chapters?.match(/\d+/g)?.map(Number) };
 }
 
 /** The agreement form. If the new agreement replaces `predecessor`, the form starts with the predecessor's terms. */
@@ -72,7 +80,7 @@ function Proposal({ predecessor }: { predecessor?: Agreement }): ReactElement {
     id: "",
     partners: partnerOptions.map(([it]) => it).filter((it) => predecessor && partyOf(predecessor, it)),
     types: oldTerms?.shares.map((it) => it.type) ?? [],
-    rules: { ...DEFAULT_RULES, ...Object.fromEntries(oldTerms?.shares.map(toRuleEntry) ?? []) },
+    rules: { ...DEFAULT_RULES, ...(oldTerms && rulesOf(oldTerms)) },
     purposes: oldTerms?.purposes ?? [],
     from: isoDay(),
     until: oldTerms?.valid_until && oldTerms.valid_until >= isoDay() ? oldTerms.valid_until : "",
@@ -99,12 +107,10 @@ function Proposal({ predecessor }: { predecessor?: Agreement }): ReactElement {
     twoPersons,
   } = draft.value;
   const parties = [member, ...partners];
+  const schemas = types.flatMap((type) => (rules[type]?.annex && ANNEXES[type]?.schema) || []);
   const terms: Schemas["TermsForm"] = {
-    shares: types.map((type) => ({
-      ...rules[type],
-      type,
-      chapters: rules[type]?.chapters?.match(/\d+/g)?.map(Number),
-    })),
+    shares: types.map((type) => shareOf(type, rules[type])),
+    schemas: schemas.length > 0 ? schemas : undefined,
     purposes,
     valid_from: from,
     valid_until: until || undefined,
@@ -116,7 +122,12 @@ function Proposal({ predecessor }: { predecessor?: Agreement }): ReactElement {
   };
   async function submit(): Promise<void> {
     const body = { id, parties, terms };
-    requireCommitted(await ok(api.POST("/v1/agreements", { params: WAIT, body })));
+    try {
+      requireCommitted(await ok(api.POST("/v1/agreements", { params: WAIT, body })));
+    } catch (error) {
+      const lacksAnnexes = terms.schemas && error instanceof ApiError && error.code === "contract-outdated";
+      throw lacksAnnexes ? new Error(t("annexNotSupported")) : error;
+    }
     await queries.invalidateQueries({ queryKey: AGREEMENTS.queryKey });
     draft.clear();
     announce(t("done"));

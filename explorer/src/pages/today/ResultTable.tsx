@@ -267,7 +267,13 @@ export function ResultTable({ rows, dismiss, onHandled }: Props): ReactElement {
           onSubmit={() => sendDismissal({ unit: true, findings: [resultDismissal(noticeToHandle)] }).then(onHandled)}
           onClose={() => setNoticeToHandle(undefined)}
         >
-          <p>{t("handleEffect")}</p>
+          {noticeToHandle.change === "withdrawn" || noticeToHandle.change === "cleared" ? (
+            <p>{t("handleEnded")}</p>
+          ) : (
+            <p>
+              {t("handleEffect")} {noticeToHandle.finding?.serious && t("stillFlags")}
+            </p>
+          )}
         </FormDialog>
       )}
     </>

@@ -3,7 +3,7 @@
  * control result.
  */
 import { useQuery } from "@tanstack/react-query";
-import type { ReactElement } from "react";
+import { type ReactElement, useState } from "react";
 import { api, requireFiled, ok, WAIT } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { announce, Loaded, Note } from "../../ui/feedback";
@@ -11,9 +11,13 @@ import { Input, Select } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { Row } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
-import { type JsonObject, put, textAt } from "../json";
+import { ConveyanceEditor, TransportFields } from "../ConveyanceFields";
+import { hasNewConveyances, isConveyance, withoutBlankEntries } from "../conveyances";
+import type { ValidationError } from "../inputs";
+import { isWithin, type JsonObject, put, textAt } from "../json";
 import { documentOf, reload } from "../record";
 import { RESULTS } from "../results";
+import { isSchemaWarning, useSchemaConfirmation } from "../SchemaWarning";
 import { cargoOf, containersOf, isIrregular, proposedCargo, withCargo } from "./cargo";
 import { Losses } from "./Losses";
 import { useConflictHandler } from "./saving";
@@ -54,7 +58,7 @@ export function Correction(props: Props): ReactElement {
 
 function Fields(props: Props & { scan: StoredRecord; document: JsonObject; result?: JsonObject }): ReactElement {
   const { id, link, scan, document, result, onClose } = props;
-  const t = useText("scanFacts", "upload");
+  const t = useText("scanFacts", "upload", "records");
   const scanText = useText("scan");
   const format = useFormat();
   const handleConflict = useConflictHandler();
@@ -63,6 +67,9 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
   // The draft stores only the fields that the user changed. If a colleague saves a new version of the scan, the
   // untouched fields show the colleague's values.
   const draft = useDraft(`scan-facts:${id}:${link}`, result ? proposedCargo(document, result) : storedCargo);
+  const [faults, setFaults] = useState<ValidationError[]>([]);
+  const addsConveyances = hasNewConveyances(draft.value, document);
+  const confirmation = useSchemaConfirmation(addsConveyances);
   const storedLink = textAt(document, "/control_result");
   const containers = result ? containersOf(result) : [];
   const containerHint = [
@@ -76,10 +83,19 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
     const record = link === undefined ? corrected : put(corrected, "/control_result", link ?? undefined);
     const body = { records: [record], follows: [scan.version] };
     const path = { type: scanType };
-    const { outcome } = await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path }, body }))
-      .then(({ results }) => requireFiled(results[0]))
-      .catch(handleConflict);
-    announce(scanText.code("outcome", outcome));
+    const send = async (mode?: "check") =>
+      (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path }, body: { ...body, mode } }))).results[0];
+    if (addsConveyances) {
+      const checked = await send("check").catch(handleConflict);
+      const conveyanceFaults = checked?.faults?.filter((it) => isConveyance(it.pointer)) ?? [];
+      draft.set(withoutBlankEntries(draft.value));
+      setFaults(conveyanceFaults);
+      if (conveyanceFaults.length > 0) throw new Error(t("checkMarked"));
+      if (confirmation.interrupts(checked)) return;
+    }
+    const { outcome, warnings = [] } = await send().then(requireFiled).catch(handleConflict);
+    const warningText = warnings.some(isSchemaWarning) ? t("schemaWarning") : "";
+    announce(`${scanText.code("outcome", outcome)} ${warningText}`.trim());
     draft.clear();
     onClose();
     await reload(SCANS);
@@ -87,7 +103,7 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
   const references = { scan: textAt(document, "/reference"), result: textAt(result, "/reference") };
   const action = link === undefined ? "correct" : link ? "link" : "unlink";
   return (
-    <Form submit={t(`submit.${action}`)} draft={draft} onSubmit={submit} onCancel={onClose}>
+    <Form submit={confirmation.submit ?? t(`submit.${action}`)} draft={draft} onSubmit={submit} onCancel={onClose}>
       <p>{t(`lead.${action}`, references)}</p>
       {link && storedLink && storedLink !== link && <Note tone="suspended">{t("replacesLink")}</Note>}
       <ThreatFields {...draft.bind("threats")} />
@@ -108,8 +124,17 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
           {...draft.bind("identifier")}
         />
       </Row>
+      <ConveyanceEditor
+        {...{ draft, faults }}
+        onEdit={(pointer) =>
+          setFaults(faults.filter((it) => !isWithin(it.pointer, pointer) && !isWithin(pointer, it.pointer)))
+        }
+      >
+        <TransportFields />
+      </ConveyanceEditor>
       {/* Warns if the new version discards an adjudication or the partners' endorsements. */}
       <Losses record={scan} />
+      {confirmation.note}
     </Form>
   );
 }

@@ -6,8 +6,8 @@ import { useText } from "../../text";
 import { Button } from "../../ui/fields";
 import { Dialog } from "../../ui/forms";
 import { allPages } from "../../ui/tables";
-import { type Consignment, type RelatedRecord, scanToRelatedRecord } from "../consignment";
-import { listAt, textAt } from "../json";
+import { type Consignment, type RelatedRecord, scanToRelatedRecord, useConsignment } from "../consignment";
+import { textAt } from "../json";
 import { documentOf } from "../record";
 import { SameConsignment } from "../SameConsignment";
 import { Correction } from "./Correction";
@@ -34,7 +34,7 @@ export function LinkedResults({ scan, isEditable }: { scan: StoredRecord; isEdit
   }
   return (
     <Links
-      consignment={{ type, identifiers: listAt(document, "/identifiers"), at: textAt(document, "/captured") }}
+      consignment={useConsignment(type, document, textAt(document, "/captured"))}
       linked={id ? { key: id, load } : undefined}
       canLink={isEditable}
       canUnlink={isEditable}
@@ -54,7 +54,7 @@ export function LinkedScans({ result, current }: { result: StoredRecord; current
   const isEditable = current && result.member === member;
   return (
     <Links
-      consignment={{ type, identifiers: listAt(document, "/identifiers"), at: textAt(document, "/controlled") }}
+      consignment={useConsignment(type, document, textAt(document, "/controlled"))}
       linked={{ key: result.id, load }}
       canLink={isEditable && !result.withdrawn}
       canUnlink={isEditable}

@@ -1,4 +1,5 @@
 /** The form values that describe the scanned cargo. These details become known only after the cargo was scanned. */
+import { conveyanceFields, type Conveyances, conveyancesOf, TRANSPORT_LISTS } from "../conveyances";
 import { get, type Json, type JsonObject, listAt, put, textAt } from "../json";
 
 /** The placeholder in `threats` if nobody has examined the cargo. */
@@ -8,7 +9,7 @@ export const NO_THREAT = "none";
 
 const IRREGULARITIES = "/goods/irregularities";
 
-export interface Cargo {
+export interface Cargo extends Conveyances {
   /** Types of irregularity, or else `NOT_EXAMINED` or `NO_THREAT`. */
   threats: string[];
   concealment: string;
@@ -42,12 +43,14 @@ export function cargoOf(scan: JsonObject): Cargo {
     concealment: textAt(scan, "/goods/concealment"),
     confirmed: textAt(scan, "/goods/confirmed"),
     identifier: containersOf(scan)[0] ?? "",
+    ...conveyancesOf(scan),
   };
 }
 
 /**
  * Returns the scan's cargo details with the findings of a control result added. If the result has several containers,
- * none is copied, because only the user knows which one was scanned.
+ * none is copied, because only the user knows which one was scanned. The same holds for the result's vehicles and
+ * similar lists, which are copied only if the scan lacks them.
  */
 export function proposedCargo(scan: JsonObject, result: JsonObject): Cargo {
   const cargo = cargoOf(scan);
@@ -57,6 +60,7 @@ export function proposedCargo(scan: JsonObject, result: JsonObject): Cargo {
   const [container, secondContainer] = containersOf(result);
   const shouldCopyContainer = container && !secondContainer && !containersOf(scan).includes(container);
   return {
+    ...(!secondContainer && conveyancesOf(result, TRANSPORT_LISTS)),
     ...cargo,
     threats: types.length > 0 ? types : cargo.threats,
     concealment: cargo.concealment || (irregularityValues("/concealment")[0] ?? ""),
@@ -73,12 +77,16 @@ function withContainer(identifiers: Json[], value: string): Json[] | undefined {
 }
 
 /** Returns a copy of the scan's document with these cargo details. All other fields are unchanged. */
-export function withCargo(scan: JsonObject, { threats, concealment, confirmed, identifier }: Cargo): JsonObject {
+export function withCargo(scan: JsonObject, cargo: Cargo): JsonObject {
+  const { threats, concealment, confirmed, identifier } = cargo;
   const values: [pointer: string, value: Json | undefined][] = [
     [IRREGULARITIES, irregularitiesOf(threats)],
     ["/goods/concealment", (isIrregular(threats) && concealment) || undefined],
     ["/goods/confirmed", confirmed || undefined],
     ["/identifiers", withContainer(listAt(scan, "/identifiers"), identifier.trim())],
   ];
-  return values.reduce((before, [pointer, value]) => put(before, pointer, value), scan);
+  return values.reduce((before, [pointer, value]) => put(before, pointer, value), {
+    ...scan,
+    ...conveyanceFields(cargo),
+  });
 }

@@ -1,10 +1,14 @@
 /** Shows a scan's metadata, and describes what changed in each version. */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { useSession } from "../../../api/session";
+import { useTransportFacts } from "../../../records/ConveyanceFacts";
+import { TRANSPORT_LISTS } from "../../../records/conveyances";
 import type { Version } from "../../../records/History";
 import { READERS } from "../../../records/paths";
+import { documentOf } from "../../../records/record";
 import { Correction } from "../../../records/scans/Correction";
 import { factsOf, SCANS } from "../../../records/scans/scans";
+import { useWords } from "../../../records/words";
 import { useFormat, useText } from "../../../text";
 import { Button } from "../../../ui/fields";
 import { Dialog } from "../../../ui/forms";
@@ -47,6 +51,7 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
   const { hasAnyRole } = useSession();
   const agreedObjects = useAgreedObjects(scan);
   const { record, content, review, labels } = scan;
+  const transportFacts = useTransportFacts(documentOf(record));
   const facts = factsOf(record);
   const threats = facts.categories.map((it) => t.code("category", it)).join(", ");
   const table = labels?.table ?? content?.taxonomy;
@@ -77,6 +82,7 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
           [t("found"), lines(goods?.found)],
           [uploadText("field./goods/confirmed"), goods?.confirmed && uploadText.code("confirmed", goods.confirmed)],
           [t("consignment"), content?.identifiers?.flatMap((it) => it.value ?? []).join(", ")],
+          ...transportFacts,
           // Omit this row for users who may read control results. They see the linked result in a separate section.
           [t("controlResult"), content?.control_result && !hasAnyRole(...READERS) && t("linked")],
           [t("captured"), orWithheld(captured && <Time at={captured} />)],
@@ -98,6 +104,7 @@ export function useChangeDescription(): (version: Version, before: Version) => s
   const t = useText("scan", "records");
   const format = useFormat();
   const members = useMembers();
+  const words = useWords();
   return (version, before) => {
     const partners = version.public.endorsed_by.filter((member) => !before.public.endorsed_by.includes(member));
     if (partners.length > 0 && version.public.commitment === before.public.commitment)
@@ -106,6 +113,8 @@ export function useChangeDescription(): (version: Version, before: Version) => s
       version.changes?.filter(({ pointer }) => pointer.split("/")[1] === field) ?? [];
     if (changesOf("adjudication").some(({ after }) => after !== undefined && after !== null)) return t("adjudication");
     if (changesOf("control_result").length > 0) return t("linkChanged");
-    return t(ANNOTATION_FIELDS.some((it) => changesOf(it).length > 0) ? "annotated" : "corrected");
+    if (ANNOTATION_FIELDS.some((it) => changesOf(it).length > 0)) return t("annotated");
+    const lists = TRANSPORT_LISTS.filter((it) => changesOf(it).length > 0).map((it) => words.label(`/${it}`));
+    return lists.length > 0 ? t("correctedFields", { list: format.list(lists) }) : t("corrected");
   };
 }

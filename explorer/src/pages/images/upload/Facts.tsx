@@ -1,5 +1,6 @@
 /** The metadata fields of a new scan. In a batch upload, their values apply to every scan. */
 import type { ComponentProps, ReactElement } from "react";
+import { ConveyanceEditor, TransportFields } from "../../../records/ConveyanceFields";
 import { zoneAt } from "../../../records/draft";
 import { isIrregular } from "../../../records/scans/cargo";
 import { ThreatFields, useCodes } from "../../../records/scans/ThreatFields";
@@ -21,7 +22,7 @@ interface Props {
   batch?: { fileTimes: boolean; setFileTimes: (used: boolean) => void };
 }
 
-export function Facts({ draft, faults: { errorAt, clearErrorsAt }, batch }: Props): ReactElement {
+export function Facts({ draft, faults: { all: faults, errorAt, clearErrorsAt }, batch }: Props): ReactElement {
   const t = useText("upload", "images", "common");
   const concealments = useCodes("concealment-methods");
   const bind = (name: Field): Pick<ComponentProps<typeof Input>, "label" | "value" | "error" | "onChange"> => ({
@@ -66,6 +67,11 @@ export function Facts({ draft, faults: { errorAt, clearErrorsAt }, batch }: Prop
           <Input {...bind("/device/maker")} required />
           <Input {...bind("/device/model")} required />
         </div>
+        {!batch && (
+          <ConveyanceEditor {...{ draft, faults }} onEdit={clearErrorsAt}>
+            <TransportFields />
+          </ConveyanceEditor>
+        )}
         {batch && <Check label={t("fileTimes")} checked={batch.fileTimes} onChange={batch.setFileTimes} />}
       </Section>
       <Section title={t("cargo")}>

@@ -4,7 +4,9 @@ import { flushSync } from "react-dom";
 import { useRouter } from "wouter";
 import type { Schemas } from "../../../api/client";
 import { useFaultHint } from "../../../records/advice";
+import { isConveyance } from "../../../records/conveyances";
 import { isWithin } from "../../../records/json";
+import { useWords } from "../../../records/words";
 import { type Text, useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
 
@@ -59,7 +61,9 @@ export function FaultLine({ fault, files = [] }: { fault: Fault; files?: File[] 
   const { pointer, href } = fault;
   const hint = useFaultHint()(fault);
   const file = files[Number(/^\/images\/(\d+)/.exec(pointer)?.[1])];
-  const fieldName = file?.name ?? (isWithin(pointer, "/goods/irregularities") ? t("threat") : t.code("field", pointer));
+  const words = useWords();
+  const label = isConveyance(pointer) ? words.path(pointer) : t.code("field", pointer);
+  const fieldName = file?.name ?? (isWithin(pointer, "/goods/irregularities") ? t("threat") : label);
   return (
     <>
       {fieldName}: {textOf(t, fault)} <small>{hint}</small>

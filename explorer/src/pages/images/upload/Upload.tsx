@@ -4,9 +4,12 @@ import { useLocation } from "wouter";
 import { api, ApiError, requireFiled, ok, queries } from "../../../api/client";
 import { upload } from "../../../api/files";
 import { useSession } from "../../../api/session";
+import { hasNewConveyances, withoutBlankEntries } from "../../../records/conveyances";
+import { type Filed, FiledWithWarnings } from "../../../records/FilingWarnings";
 import { isProposed } from "../../../records/proposals";
 import { NOT_EXAMINED } from "../../../records/scans/cargo";
 import { SCANS, type } from "../../../records/scans/scans";
+import { useSchemaConfirmation } from "../../../records/SchemaWarning";
 import { useText } from "../../../text";
 import { announce, Progress } from "../../../ui/feedback";
 import { Form } from "../../../ui/forms";
@@ -30,6 +33,8 @@ async function findConflicts(member: string, reference: string): Promise<Fault[]
   return proposed ? [{ pointer: "/reference", code: "proposed", hint: "", href: "/images/approvals" }] : [];
 }
 
+const focus = (element: HTMLElement | null): void => element?.focus();
+
 export default function Upload(): ReactElement {
   const t = useText("upload", "images");
   const { member, account } = useSession();
@@ -39,6 +44,8 @@ export default function Upload(): ReactElement {
   const faults = useFaults();
   const { showErrors } = faults;
   const [progress, setProgress] = useState<{ done: number; total: number }>();
+  const [filed, setFiled] = useState<Filed>();
+  const confirmation = useSchemaConfirmation(hasNewConveyances(draft.value));
   const abortController = useRef<AbortController>(null);
   useEffect(() => () => abortController.current?.abort(), [abortController]);
 
@@ -47,9 +54,11 @@ export default function Upload(): ReactElement {
     if (!account.pseudonym) throw new ApiError("role-required");
     const record = documentOf(draft.value, views, account.pseudonym);
     const reference = draft.value["/reference"].trim();
-    // `showErrors` returns true if there are errors. With "check", the node only validates the record.
-    if (showErrors((await submitRecord(record, "check"))?.faults) || showErrors(await findConflicts(member, reference)))
-      return;
+    draft.set(withoutBlankEntries(draft.value));
+    // With "check", the node only validates the record. `showErrors` returns true if there are errors.
+    const checked = await submitRecord(record, "check");
+    if (showErrors(checked?.faults) || showErrors(await findConflicts(member, reference))) return;
+    if (confirmation.interrupts(checked)) return;
     let uploadedBytes = 0;
     const total = views.reduce((sum, it) => sum + it.file.size, 0);
     setProgress({ done: 0, total });
@@ -61,17 +70,28 @@ export default function Upload(): ReactElement {
     const result = await submitRecord(record);
     // After an error, check for a conflict again: a colleague may have used the same reference during the upload.
     if (showErrors(result?.error ? await findConflicts(member, reference) : result?.faults)) return;
-    const { outcome, id } = requireFiled(result);
+    const { outcome, id, warnings = [] } = requireFiled(result);
     draft.clear();
-    announce(t(outcome === "proposed" ? "proposed" : "filed"));
-    if (!signal.aborted) navigate(outcome === "proposed" || !id ? "/images/approvals" : scanPath({ member, id }));
+    const message = t(outcome === "proposed" ? "proposed" : "filed");
+    const path = outcome === "proposed" || !id ? "/images/approvals" : scanPath({ member, id });
+    if (warnings.length > 0 && !signal.aborted) setFiled({ message, path, warnings });
+    else {
+      announce(message);
+      if (!signal.aborted) navigate(path);
+    }
     void queries.invalidateQueries({ queryKey: [SCANS.section] });
   }
 
+  if (filed)
+    return (
+      <div ref={focus} className={css.form} tabIndex={-1}>
+        <FiledWithWarnings {...filed} />
+      </div>
+    );
   return (
     <div className={css.form}>
       <Form
-        submit={t("file")}
+        submit={confirmation.submit ?? t("file")}
         onSubmit={() => submit().finally(() => setProgress(undefined))}
         draft={draft}
         onCancel={() => navigate("/images")}
@@ -90,6 +110,7 @@ export default function Upload(): ReactElement {
           />
           <Facts {...{ draft, faults }} />
         </fieldset>
+        {confirmation.note}
         {progress && <Progress label={t("uploading")} {...progress} />}
       </Form>
     </div>

@@ -1,5 +1,6 @@
 /** Builds the record of a new scan from the form, and sends it. */
 import { api, ok, type Schemas, WAIT } from "../../../api/client";
+import { conveyanceFields, type Conveyances } from "../../../records/conveyances";
 import { now, zoneAt } from "../../../records/draft";
 import { irregularitiesOf, isIrregular } from "../../../records/scans/cargo";
 import { type } from "../../../records/scans/scans";
@@ -30,7 +31,7 @@ export const REFERENCE_CHARACTERS = "A-Za-z0-9.\\/_:\\-";
 export const MAX_FILE_GIB = 16;
 
 /** The values of the form. `threats` holds the selection made in `ThreatFields`. */
-export type FormValues = typeof BLANK_FIELDS & { threats: string[] };
+export type FormValues = typeof BLANK_FIELDS & Conveyances & { threats: string[] };
 
 /** One file of the scan. */
 export interface View extends Header {
@@ -71,6 +72,7 @@ export function documentOf(values: FormValues, views: ViewMetadata[], pseudonym:
     })),
     device: { maker: text("/device/maker"), model: text("/device/model") },
     identifiers: container && [{ scheme: "container", value: container }],
+    ...conveyanceFields(values),
     goods: {
       declared: description && [{ description }],
       irregularities: irregularitiesOf(values.threats),

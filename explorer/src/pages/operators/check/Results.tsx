@@ -25,6 +25,7 @@ import {
   OUTCOMES,
   loadProof,
   type Row,
+  subjectOf,
 } from "./checking";
 import { Lines, lookoutsOf, merge, type Merged, Spellings, withMostFindings } from "./merged";
 import { Findings, Lookouts, useEvidenceText, useReasonText, valuesOf } from "./parts";
@@ -39,6 +40,10 @@ const TONES: Record<Outcome, Tone> = {
   unknown: "neutral",
   invalid: "neutral",
   container: "neutral",
+  plate: "neutral",
+  vessel: "neutral",
+  seal: "neutral",
+  "transport-document": "neutral",
 };
 
 interface Props {
@@ -78,11 +83,12 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     const count = rows.filter((it) => it.findings).length;
     const refused = rows.filter((it) => it.outcome === "not-eligible").length;
     const lookoutCount = rows.filter((it) => it.lookouts?.length).length;
-    // Eligibility does not apply to containers.
-    const firmCount = rows.filter((it) => it.outcome !== "container").length;
+    // Eligibility applies only to firms.
+    const firmCount = rows.filter((it) => !subjectOf(it)).length;
+    const noFirmsKey = rows.every((it) => it.container) ? "onlyContainers" : "noFirms";
     const unidentified = firmCount - eligible - refused;
     const eligibleText =
-      firmCount > 0 ? t("verdict", { eligible, count: firmCount }) : t("onlyContainers", { count: rows.length });
+      firmCount > 0 ? t("verdict", { eligible, count: firmCount }) : t(noFirmsKey, { count: rows.length });
     const firmsTone = eligible === firmCount ? "valid" : eligible === 0 || refused > 0 ? "ended" : "neutral";
     return (
       <div>
@@ -180,11 +186,12 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
         t("lookouts"),
         (it) => (typeof it.findings === "number" ? it.lookouts?.map(lookoutText).join(" | ") : t("notChecked")),
       ],
+      [t("conveyance"), (it) => (it.container ? undefined : subjectOf(it)?.value)],
     ];
     const columns: Column[] = [
       [t("line"), (it) => it.line],
       ...(inputColumns.length > 0 ? inputColumns : [[t("entry"), (it) => valuesOf(it.parts).join()] satisfies Column]),
-      [t("eligible"), (it) => (it.outcome === "container" ? undefined : t(it.eligible ? "yes" : "no"))],
+      [t("eligible"), (it) => (subjectOf(it) ? undefined : t(it.eligible ? "yes" : "no"))],
       ...(checkResult.findings ? [findings] : []),
       [t("result"), (it) => t(`outcome.${it.outcome}`)],
       [t("reason"), reasonOf],
@@ -206,7 +213,7 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
     return [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, text]) => text(row)))];
   }
   const isUnmatchedName = (it: Row): boolean =>
-    !it.authorization && !it.read_as && !it.container && it.outcome !== "invalid";
+    !it.authorization && !it.read_as && !subjectOf(it) && it.outcome !== "invalid";
   const error = proof.error ?? watch.error;
   return (
     <>

@@ -63,8 +63,23 @@ export const checkState: {
 
 const keyOf = ({ parts }: Entry): string => JSON.stringify(parts);
 
-export const OUTCOMES = ["eligible", "not-eligible", "undecided", "unknown", "invalid", "container"] as const;
+/** The kinds of entries that are no firms. Eligibility does not apply to them. */
+const SUBJECTS = ["container", "plate", "vessel", "seal", "transport-document"] as const;
+export const OUTCOMES = ["eligible", "not-eligible", "undecided", "unknown", "invalid", ...SUBJECTS] as const;
 export type Outcome = (typeof OUTCOMES)[number];
+
+/** Returns the container, plate, vessel, seal or transport document that an entry names, unless it matches a firm. */
+export function subjectOf({
+  authorization,
+  container,
+  conveyance,
+}: Schemas["CheckRow"]): { kind: Outcome; value: string } | undefined {
+  if (authorization) return undefined;
+  if (container) return { kind: "container", value: container };
+  const kind = SUBJECTS.find((it) => it === conveyance?.kind);
+  return kind && conveyance ? { kind, value: conveyance.value } : undefined;
+}
+
 /**
  * A checked row. Rows with the same `group` are decided together. The group is the id of the name's normalized spelling
  * if the node returned one, and otherwise the row's values.
@@ -84,10 +99,14 @@ export type CheckResult = Omit<CheckResponse, "rows"> &
   };
 
 function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number, groupDecision?: GroupDecision): Row {
-  const { authorization, container, eligible, match, spelling } = result;
+  const { authorization, eligible, match, spelling } = result;
   const unmatchedOutcome =
     match === "invalid" ? "invalid" : match === "none" || groupDecision?.isRejected ? "unknown" : "undecided";
-  const outcome = authorization ? (eligible ? "eligible" : "not-eligible") : container ? "container" : unmatchedOutcome;
+  const outcome = authorization
+    ? eligible
+      ? "eligible"
+      : "not-eligible"
+    : (subjectOf(result)?.kind ?? unmatchedOutcome);
   const { line, parts, cells } = entry;
   return { ...result, line, parts, cells, group: spelling ?? keyOf(entry), ...groupDecision, position, outcome };
 }

@@ -9,7 +9,7 @@ import { useRefusalText } from "../../../shared/withholdings";
 import { useFormat, useText } from "../../../text";
 import { Status } from "../../../ui/marks";
 import css from "./check.module.css";
-import { type CheckResult, PARTS, type Row } from "./checking";
+import { type CheckResult, PARTS, type Row, subjectOf } from "./checking";
 
 /**
  * The length at which a cell's text is truncated, because a cell can contain megabytes. The node refuses an entry of
@@ -44,11 +44,11 @@ export function Company({ authorization }: { authorization: Authorization }): Re
 }
 
 /**
- * The number of serious findings on a row's firm or container. A row whose findings were not counted must look
- * different from a row with zero findings.
+ * The number of serious findings on a row's firm, container or plate. A row whose findings were not counted must
+ * look different from a row with zero findings.
  */
 export function Findings({
-  row: { findings, finding_roles, container, read_as, authorization },
+  row,
   notPermittedText,
   isIncomplete,
 }: {
@@ -59,6 +59,7 @@ export function Findings({
   const t = useText("listCheck");
   const watchText = useText("watch");
   const format = useFormat();
+  const { findings, finding_roles, read_as, authorization } = row;
   const role = useRolesText()(finding_roles);
   if (typeof findings !== "number") return <small>{t("notCounted")}</small>;
   if (findings === 0 && isIncomplete) return <small>{t("noneOfReceived")}</small>;
@@ -66,10 +67,10 @@ export function Findings({
   const identifiers = [read_as, authorization?.identifier].flatMap((it) => (it ? `${it.scheme} ${it.value}` : []));
   const operator = [...new Set(identifiers)].join(",");
   const text = t("findingCount", { count: findings });
-  const href =
-    container && !authorization
-      ? `/controls?${new URLSearchParams({ identifier: container, finding: "discrepancy" })}`
-      : operator && irregularitiesPath(operator);
+  const subject = subjectOf(row);
+  const href = subject
+    ? `/controls?${new URLSearchParams({ kind: subject.kind, identifier: subject.value, finding: "discrepancy" })}`
+    : operator && irregularitiesPath(operator);
   return (
     <div className={css.entry}>
       <Status tone="ended">{href ? <Link href={href}>{text}</Link> : text}</Status>
@@ -94,8 +95,10 @@ export function useReasonText({ names, unnamed }: CheckResult): (row: Row) => st
   const t = useText("listCheck", "operators");
   const flawText = useFlawText();
   const refusalText = useRefusalText();
-  return ({ reason, withheld, flaw, arrangements, read_as, isRejected, authorization, container }) => {
-    if (container && !authorization) return t("containerChecked", { container });
+  return (row) => {
+    const { reason, withheld, flaw, arrangements, read_as, isRejected, authorization } = row;
+    const subject = subjectOf(row);
+    if (subject) return t("containerChecked", { container: subject.value });
     if (isRejected && !authorization) return t("rejected");
     if (reason === "due") return t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
     if (reason !== "not-found") return flaw ? flawText(flaw) : refusalText({ reason, withheld });

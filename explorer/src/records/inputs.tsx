@@ -1,6 +1,7 @@
 /**
  * Inputs that each edit one field of a drafted control result. A JSON pointer identifies the field, and the schema
- * determines the type of input and its choices.
+ * determines the type of input and its choices. Scans and declarations use these inputs for the fields that they
+ * share with control results.
  */
 import {
   type ComponentProps,
@@ -12,16 +13,16 @@ import {
   useState,
 } from "react";
 import { flushSync } from "react-dom";
-import type { Schemas } from "../../api/client";
-import { useFaultHint } from "../../records/advice";
-import { newEntry, zoneAt } from "../../records/draft";
-import { get, isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "../../records/json";
-import { DECIMALS, isRequired, ruleAt } from "../../records/schema";
-import { useWords } from "../../records/words";
-import { useFormat, useLanguage, useText } from "../../text";
-import { writeNumber } from "../../text/numbers";
-import { Button, Checks, Input, Select, TextArea, UNPARSED_PREFIX } from "../../ui/fields";
-import css from "./controls.module.css";
+import type { Schemas } from "../api/client";
+import { useFormat, useLanguage, useText } from "../text";
+import { writeNumber } from "../text/numbers";
+import { Button, Checks, Input, Select, TextArea, UNPARSED_PREFIX } from "../ui/fields";
+import { useFaultHint } from "./advice";
+import { newEntry, zoneAt } from "./draft";
+import css from "./inputs.module.css";
+import { get, isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "./json";
+import { DECIMALS, isRequired, ruleAt } from "./schema";
+import { useWords } from "./words";
 
 export type ValidationError = Schemas["FaultAnswer"];
 
@@ -85,14 +86,14 @@ export function SchemaField({
   const { kind = "", examples } = ruleAt(fieldPointer);
   const options = words.options(fieldPointer);
   // A validation error on a whole object, such as a missing drug, appears at the object's required fields.
-  const fault = faults.find(
-    ({ pointer }) => pointer === fieldPointer || (pointer === parentOf(fieldPointer) && isRequired(fieldPointer)),
-  );
+  // A vessel has no required field, so its errors appear at all its fields.
+  const parent = parentOf(fieldPointer);
+  const showsParentFault = isRequired(fieldPointer) || ruleAt(parent).kind === "vessel";
+  const fault = faults.find(({ pointer }) => pointer === fieldPointer || (pointer === parent && showsParentFault));
   if (!applies && !value && !fault && !focused) return null;
   // An error on a whole list marks the required fields of its entries. Its text appears once, below the list.
   const listFault =
-    isRequired(fieldPointer) &&
-    faults.find((it) => it.pointer === parentOf(parentOf(fieldPointer)) && ruleAt(it.pointer).items);
+    isRequired(fieldPointer) && faults.find((it) => it.pointer === parentOf(parent) && ruleAt(it.pointer).items);
   const field = {
     ...props,
     ...(listFault && !fault && { "aria-invalid": true, "aria-describedby": errorIdOf(listFault) }),
