@@ -35,14 +35,15 @@ const INTRODUCTION: &str = "\
 # 2. Complete each line that begins with \"#?\" and applies to your file: remove those two signs, and replace the question mark.
 #    In place of value = \"...\", a field can have column = \"HEADING\". The translation \"\" leaves a field empty.
 # 3. If the list below has codes for a column that you assign, check and copy them: { column = \"HEADING\", codes = { ... } }.
-#    If the reference has a digest, add the column to it, unless the column holds operators, remarks or notes.
+#    If the reference has a digest, add the column to it, unless it is private: operators, plates, seals, remarks and the like.
 # 4. Delete the line draft = true, and run the import again with --mapping. With --dry-run, you see the result first.
 #    One invalid row stops the import, unless you pass --skip-bad.
 draft = true
 ";
 
 const DIGEST_EXPLANATION: &str = "\
-A digest derives the reference from all imported columns. Leave out operators, remarks and notes: partners see the reference.
+A digest derives the reference from all imported columns. Partners see the reference, so leave out operators, remarks, notes,
+plates, vessels, seal numbers and transport documents.
 A row whose value in one of these columns changes becomes a new record. Keep the list as it is after the first import.";
 
 /// The option with which a user asks for a draft.

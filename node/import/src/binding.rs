@@ -477,9 +477,16 @@ impl Binding {
     /// If the row is malformed or needs a decision, a cell holds no value, or a step of the mapping
     /// fails.
     pub(crate) fn cells(&self, row: &Row) -> Result<Vec<Cell>, Vec<RowError>> {
-        if let Some(row_problem) = self.row_problem(row) {
-            return Err(vec![RowError::for_cell(self.place(row), "", "", row_problem)]);
+        if let Some(error) = self.row_error(row) {
+            return Err(vec![error]);
         }
+        let (cells, errors) = self.readable_cells(row);
+        if errors.is_empty() { Ok(cells) } else { Err(errors.into_iter().map(|it| it.1).collect()) }
+    }
+
+    /// Returns the value of each field, even in a malformed row. An unreadable value is empty, and
+    /// its error is returned with the index of its field.
+    pub(crate) fn readable_cells(&self, row: &Row) -> (Vec<Cell>, Vec<(usize, RowError)>) {
         let mut cells = Vec::with_capacity(self.fields.len());
         let mut errors = Vec::new();
         for (index, field) in self.fields.iter().enumerate() {
@@ -487,9 +494,14 @@ impl Binding {
                 self.cell(row, condition_index).is_ok_and(|it| it.is_empty())
             });
             let cell = if is_disabled { Ok(Cell::Empty) } else { self.cell(row, index) };
-            cells.push(cell.map_err(|it| errors.push(it)).unwrap_or_default());
+            cells.push(cell.map_err(|it| errors.push((index, it))).unwrap_or_default());
         }
-        if errors.is_empty() { Ok(cells) } else { Err(errors) }
+        (cells, errors)
+    }
+
+    /// Returns the error of a row that is malformed or needs a decision.
+    pub(crate) fn row_error(&self, row: &Row) -> Option<RowError> {
+        self.row_problem(row).map(|it| RowError::for_cell(self.place(row), "", "", it))
     }
 
     /// Returns the cause if a whole row cannot be read.

@@ -20,7 +20,7 @@ const AUTHORIZATION: [(&str, &str); 13] = [
     ("status", "valid"),
 ];
 
-const CONTROL_RESULT: [(&str, &str); 19] = [
+const CONTROL_RESULT: [(&str, &str); 30] = [
     ("reference", "EXAMPLE-1"),
     ("kind", "control"),
     ("controlled", "2026-03-14T09:30:00-03:00"),
@@ -40,9 +40,21 @@ const CONTROL_RESULT: [(&str, &str); 19] = [
     ("lines/0/net_mass", "24000"),
     ("irregularities/0/type", ""),
     ("irregularities/0/severity", ""),
+    // A clean result has none of these values, so that every release can read it.
+    ("vehicles/0/plate", ""),
+    ("vehicles/0/country", ""),
+    ("vehicles/1/plate", ""),
+    ("vehicles/1/country", ""),
+    ("vessels/0/imo", ""),
+    ("vessels/0/name", ""),
+    ("seal_numbers/0", ""),
+    ("transport_documents/0/kind", ""),
+    ("transport_documents/0/number", ""),
+    ("named_operators/0/role", ""),
+    ("named_operators/0/name", ""),
 ];
 
-const DECLARATION: [(&str, &str); 13] = [
+const DECLARATION: [(&str, &str); 24] = [
     ("reference", "EXAMPLE-1"),
     ("accepted", "2026-03-14T09:30:00-03:00"),
     ("direction", "import"),
@@ -56,6 +68,17 @@ const DECLARATION: [(&str, &str); 13] = [
     ("lines/0/net_mass", "24000"),
     ("lines/0/value/amount", "15600"),
     ("lines/0/value/currency", "USD"),
+    ("vehicles/0/plate", ""),
+    ("vehicles/0/country", ""),
+    ("vehicles/1/plate", ""),
+    ("vehicles/1/country", ""),
+    ("vessels/0/imo", ""),
+    ("vessels/0/name", "Example Star"),
+    ("seal_numbers/0", "EX123456"),
+    ("transport_documents/0/kind", "bill-of-lading"),
+    ("transport_documents/0/number", "EXAMPLE123456"),
+    ("named_operators/0/role", "exporter"),
+    ("named_operators/0/name", "Example Ltda."),
 ];
 
 /// The first two rows of an import file.
@@ -87,6 +110,12 @@ impl Template {
     /// `fields` pairs each field name with `true` if the field is required.
     fn new(mut fields: Vec<(String, bool)>, examples: &[(&str, &str)]) -> Template {
         let index = |name: &str| examples.iter().position(|(heading, _)| *heading == name);
+        // `fields` has only the first entry of each list.
+        let is_second_entry = |name: &&str| {
+            name.contains("/1/") && fields.iter().any(|it| it.0 == name.replace("/1/", "/0/"))
+        };
+        let second_entries = Vec::from_iter(examples.iter().map(|it| it.0).filter(is_second_entry));
+        fields.extend(second_entries.into_iter().map(|name| (name.to_owned(), false)));
         fields.retain(|(name, is_required)| *is_required || index(name).is_some());
         fields.sort_by_key(|(name, _)| index(name).unwrap_or(usize::MAX));
         let value = |name: &str| index(name).map_or("", |position| examples[position].1).to_owned();

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use precinto_protocol::hash::sha256;
 use precinto_tabular::{Cell, Row};
 
+use super::conveyances;
 use crate::{Binding, Notice, mapping::label, problem::Examples};
 
 /// Number of hexadecimal digits in a reference. With 80 bits, collisions do not occur in practice.
@@ -21,7 +22,10 @@ pub(super) struct ReferenceGenerator {
 /// Whether a sharing agreement can withhold a field from partners. Such a field must stay out of
 /// the digest: partners see the reference, and could use it to test guesses of the value.
 pub(super) fn is_private(field: &str) -> bool {
-    field.starts_with("operators/") || field.ends_with("/remarks") || field.ends_with("/note")
+    field.starts_with("operators/")
+        || conveyances::contains(field)
+        || field.ends_with("/remarks")
+        || field.ends_with("/note")
 }
 
 /// Returns a problem if the digest omits an imported column. Two different rows could then get the

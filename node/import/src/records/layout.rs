@@ -1,10 +1,14 @@
 //! Maps the columns of a table to the fields of a record.
 
+mod conveyance_cells;
+
 use precinto_records::{RecordType, nearest};
 use precinto_tabular::{Cell, Error, Head, Misread, Remedy, Row};
 use serde_json::Value;
 
+pub(super) use self::conveyance_cells::Doubts;
 use super::{
+    conveyances,
     declarations::is_unscored_field,
     derived,
     exported::{self, MARKER},
@@ -21,6 +25,9 @@ use crate::{
 /// Maximum number of unknown columns that an error lists.
 const MAX_LISTED_COLUMNS: usize = 30;
 
+/// The code of the error for a row with too many or too few cells.
+pub(super) const MALFORMED_ROW: &str = "malformed-row";
+
 /// The columns of one table, bound to the fields of a record.
 pub(super) struct Layout {
     pub binding: Binding,
@@ -33,6 +40,11 @@ pub(super) struct Layout {
     /// Whether the rows are declarations for scoring, as opposed to records that will be stored.
     pub has_declarations: bool,
     units: UnitCheck,
+    /// Whether a bound field belongs to a conveyance list.
+    has_conveyances: bool,
+    /// The fields of a declaration whose headings are ambiguous. Such a field takes only the values
+    /// that look like its kind of value.
+    ambiguous_fields: Vec<String>,
 }
 
 /// The additional information that is needed to read an exported table.
@@ -88,6 +100,7 @@ pub(super) fn class(shape: &Shape, key: &str, name: &str) -> Class {
 /// and a scheme or a role needs its identifier.
 pub(super) fn required_field_of(name: &str) -> Option<String> {
     match name.rsplit_once('/')? {
+        _ if conveyances::contains(name) => conveyances::key_field_of(name),
         (parent, "currency" | "unit") => Some(format!("{parent}/amount")),
         (parent, "scheme" | "role") => Some(format!("{parent}/value")),
         _ => None,
@@ -99,6 +112,30 @@ fn paths(shape: &Shape, binding: &Binding) -> Vec<(Vec<Step>, Kind)> {
     resolved.map(|(path, kind)| (path, kind.clone())).collect()
 }
 
+fn has_conveyances(binding: &Binding) -> bool {
+    binding.fields.iter().any(|it| conveyances::contains(&it.name))
+}
+
+/// Binds the columns of a table of records. If the mapping has `fields`, a column for which
+/// [`conveyances::needs_mapping`] holds stays unread unless the mapping names it.
+fn bind(shape: &Shape, key: &str, mapping: &Mapping, head: &Head) -> Result<Binding, Error> {
+    let field = |heading: &str| shape.find(heading).map(|(path, _)| field_name(&path));
+    let is_left_out = |(index, heading): &(usize, String)| {
+        !mapping.fields.is_empty()
+            && !mapping.ignores(&head.headings, *index)
+            && field(heading).is_some_and(|it| conveyances::needs_mapping(head, heading, &it))
+    };
+    let mut left_out =
+        Vec::from_iter(head.headings.iter().cloned().enumerate().filter(is_left_out));
+    let mut mapping = mapping.clone();
+    mapping.ignore.extend(left_out.iter().map(|(index, _)| label(*index, "")));
+    let mut binding = mapping.bind(head, field, |name| class(shape, key, name))?;
+    left_out.retain(|(index, _)| binding.fields.iter().all(|it| !it.columns().contains(index)));
+    binding.unread.append(&mut left_out);
+    binding.unread.sort();
+    Ok(binding)
+}
+
 impl Layout {
     /// Returns the layout for a declaration table. There, a column without a heading is reported as
     /// unread instead of causing errors.
@@ -106,12 +143,15 @@ impl Layout {
         shape: &Shape,
         mut binding: Binding,
         key_index: usize,
+        ambiguous_fields: Vec<String>,
     ) -> Layout {
         // Replace each empty heading with the column's position, such as `#7`, because
         // `Layout::tree` refuses values under an empty heading.
         binding.unread.iter_mut().for_each(|(index, heading)| *heading = label(*index, heading));
         Layout {
             fields: paths(shape, &binding),
+            has_conveyances: has_conveyances(&binding),
+            ambiguous_fields,
             binding,
             key_index,
             export: None,
@@ -128,9 +168,7 @@ impl Layout {
     ) -> Result<Layout, Error> {
         sheets::check(head, mapping.sheet.is_some(), |_| false)?;
         let key = key_field_of(record_type);
-        let class = |name: &str| class(shape, key, name);
-        let mut binding =
-            mapping.bind(head, |it| shape.find(it).map(|(path, _)| field_name(&path)), class)?;
+        let mut binding = bind(shape, key, mapping, head)?;
         let marker = head.headings.iter().position(|it| it == MARKER);
         binding.unread.retain(|(index, _)| Some(*index) != marker);
         binding.is_exact = marker.is_some() && exported::is_exact(head, mapping);
@@ -160,8 +198,16 @@ impl Layout {
             Some(key_index) if problems.is_empty() => {
                 let export =
                     marker.map(|marker_index| ExportLayout { marker_index, field_names: names });
-                let units = UnitCheck::default();
-                Ok(Layout { binding, fields, key_index, export, has_declarations: false, units })
+                Ok(Layout {
+                    has_conveyances: has_conveyances(&binding),
+                    binding,
+                    fields,
+                    key_index,
+                    export,
+                    has_declarations: false,
+                    units: UnitCheck::default(),
+                    ambiguous_fields: Vec::new(),
+                })
             }
             _ if exported::is_for_analysis(head) => {
                 let problem =
@@ -188,15 +234,53 @@ impl Layout {
         exported.map_or_else(|| kind.read(cell, &self.binding.spelling), Ok)
     }
 
+    /// Whether the reader splits the cells of conveyance lists, and removes needless entries. An
+    /// export already has the entries of its records.
+    pub(super) fn edits_conveyances(&self) -> bool {
+        self.has_conveyances && self.export.is_none()
+    }
+
+    /// Returns the cells of a row, with the errors of those that are unreadable.
+    ///
+    /// # Errors
+    /// If the row has no value to keep. Only a declaration keeps values beside an error.
+    fn cells(
+        &self,
+        row: &Row,
+        doubts: &mut Doubts,
+    ) -> Result<(Vec<Cell>, Vec<RowError>), Vec<RowError>> {
+        if !self.has_declarations {
+            return self.binding.cells(row).map(|cells| (cells, Vec::new()));
+        }
+        let (cells, cell_errors) = self.binding.readable_cells(row);
+        match self.binding.row_error(row) {
+            Some(mut error) if error.code == MALFORMED_ROW && !cells[self.key_index].is_empty() => {
+                error.reason += ", so the screening may miss its values";
+                return Ok((cells, vec![error]));
+            }
+            Some(error) => return Err(vec![error]),
+            None => {}
+        }
+        let mut errors = Vec::new();
+        for (field, error) in cell_errors {
+            if !conveyances::contains(&self.binding.fields[field].name) {
+                errors.push(error);
+            } else if error.code != "placeholder" || error.value.starts_with('#') {
+                // A placeholder means that there is no value, but a formula's error hides one.
+                doubts.add_unread(row, &error.field, &error.value);
+            }
+        }
+        Ok((cells, errors))
+    }
+
     /// Reads a row's cells into the nested fields of a record, and returns them with the row's
     /// errors. After an error, only a declaration keeps its other fields, which are screened.
-    pub(super) fn tree(&self, row: &Row) -> (Option<Tree>, Vec<RowError>) {
-        let cells = match self.binding.cells(row) {
-            Ok(cells) => cells,
+    pub(super) fn tree(&self, row: &Row, doubts: &mut Doubts) -> (Option<Tree>, Vec<RowError>) {
+        let (cells, mut errors) = match self.cells(row, doubts) {
+            Ok(cells_and_errors) => cells_and_errors,
             Err(errors) => return (None, errors),
         };
         let mut tree = Tree::new();
-        let mut errors = Vec::new();
         let place = self.binding.place(row);
         let text_of = |name: &str| {
             let index = self.binding.fields.iter().position(|it| it.name == name)?;
@@ -225,12 +309,17 @@ impl Layout {
                 continue;
             }
             // If no model reads the field, pass its unreadable text on. The node warns of it.
-            let value = self.value(kind, cell).or_else(|misread| {
+            let or_text = |misread| {
                 let is_unscored = self.has_declarations && is_unscored_field(&bound.name);
                 is_unscored.then(|| cell.text().into()).ok_or(misread)
-            });
+            };
+            let value = match self.edits_conveyances() && conveyances::contains(&bound.name) {
+                true => self.conveyance_value((row, field), cell, doubts),
+                false => self.value(kind, cell).or_else(or_text).map(Some),
+            };
             match value {
-                Ok(value) => tree.insert(
+                Ok(None) => {}
+                Ok(Some(value)) => tree.insert(
                     path,
                     value,
                     Origin { place, field_index: field, source, is_amount },
@@ -240,6 +329,13 @@ impl Layout {
                     errors.push(RowError::for_cell(place, column, cell.text(), misread));
                 }
             }
+        }
+        if self.edits_conveyances() {
+            conveyances::complete_row(&mut tree);
+        }
+        // The cells of a malformed row may have shifted, so their errors would mislead.
+        if row.problem.is_some() {
+            errors.truncate(1);
         }
         if let Some(ExportLayout { marker_index, field_names }) = &self.export {
             let origin = Origin {

@@ -93,7 +93,9 @@ impl Group {
             .then(|| Vec::from_iter(self.trees.iter().map(Tree::value)));
         self.keep_gravest_result(columns);
         self.count_merged_amounts_once(columns);
-        self.number_lines(equal_rows, &mut repeats.additional_lines);
+        let additional_lines = self.number_lines(equal_rows);
+        let mut counted_once = Vec::new();
+        let mut has_repeated_amount = false;
         let mut rows = std::mem::take(&mut self.trees).into_iter();
         let mut tree = rows.next().unwrap_or_else(Tree::new);
         let mut conflicts = Vec::new();
@@ -115,8 +117,8 @@ impl Group {
                         .with(Decision::remedy("equal_rows")),
                 );
             } else if is_duplicate || merge.has_dropped_amount {
-                repeats.counted_once.add(place);
-                repeats.has_repeated_amount |= merge.has_dropped_amount;
+                counted_once.push(place);
+                has_repeated_amount |= merge.has_dropped_amount;
             }
         }
         for [(first, earlier), (second, Origin { place, field_index, .. })] in conflicts {
@@ -139,6 +141,10 @@ impl Group {
             let readable = readable.filter(|rows| !rows.is_empty()).map(Value::Array);
             return Err(RefusedRecord { reference, place, lines, errors, readable });
         }
+        // The notices say how the rows count, which is untrue of a refused record.
+        additional_lines.into_iter().for_each(|it| repeats.additional_lines.add(it));
+        counted_once.into_iter().for_each(|it| repeats.counted_once.add(it));
+        repeats.has_repeated_amount |= has_repeated_amount;
         let mut document = tree.value();
         if document["kind"] == "dismissal" && document.get("controls").is_none() {
             // Add the empty `controls` list that a dismissal requires, because a cell cannot
@@ -217,8 +223,9 @@ impl Group {
 
     /// Assigns a line number to each declaration line that lacks one. If the record has several
     /// rows, and a row has exactly one declaration line, also links that row's irregularities to
-    /// that line.
-    fn number_lines(&mut self, equal_rows: Option<Decision>, additional_lines: &mut Examples) {
+    /// that line. Returns the rows that repeat a declaration line, and count as an additional one.
+    fn number_lines(&mut self, equal_rows: Option<Decision>) -> Vec<Place> {
+        let mut additional_lines = Vec::new();
         let path = [Step::Name("line".into())];
         let has_several_rows = self.trees.len() > 1;
         let mut lines_by_number: BTreeMap<String, (Value, Place)> = BTreeMap::new();
@@ -262,7 +269,7 @@ impl Group {
                                     .with(Decision::remedy("equal_rows")),
                             );
                         }
-                        None => additional_lines.add(origin.place),
+                        None => additional_lines.push(origin.place),
                     }
                 }
                 entry.insert(&path, number, origin);
@@ -289,5 +296,6 @@ impl Group {
                     .for_each(|it| it.insert(&path, number.clone(), *origin));
             }
         }
+        additional_lines
     }
 }

@@ -1,6 +1,7 @@
 //! Tables whose rows are records. Each field has one column, whose heading is the field's path in
 //! the document.
 
+mod conveyances;
 pub mod declarations;
 mod derived;
 mod exported;
@@ -32,7 +33,7 @@ use serde_json::Value;
 use self::{
     declarations::strays::StrayRowDetector,
     derived::ReferenceGenerator,
-    layout::Layout,
+    layout::{Doubts, Layout},
     merging::{Group, Repeats},
     shape::Shape,
     tree::Tree,
@@ -245,6 +246,7 @@ fn read_rows<E: From<Error>>(
             .notices
             .extend(assembler.formatted_references.notice("shown-references", formatted_message));
     }
+    assembler.summary.notices.extend(assembler.doubts.notices());
     Ok(assembler.summary)
 }
 
@@ -258,6 +260,7 @@ struct RecordAssembler {
     /// not depend on its length.
     first_places: BTreeMap<[u8; 16], Place>,
     repeats: Repeats,
+    doubts: Doubts,
     /// References that a spreadsheet displays differently from their stored number.
     formatted_references: Examples,
     stray_detector: Option<StrayRowDetector>,
@@ -289,6 +292,7 @@ impl RecordAssembler {
             group: None,
             first_places: BTreeMap::new(),
             repeats: Repeats::default(),
+            doubts: Doubts::default(),
             formatted_references: Examples::default(),
             summary,
         }
@@ -321,18 +325,22 @@ impl RecordAssembler {
         let finished = self.group.take_if(|it| reference.is_none() || it.reference != reference);
         let mut group = self.group.take().unwrap_or_else(|| self.start_group(reference, place));
         group.errors.extend(current_error);
-        group.add(place, self.layout.tree(row));
+        group.add(place, self.layout.tree(row, &mut self.doubts));
         self.group = Some(group);
         finished.map(|it| self.finish(it))
     }
 
     fn finish(&mut self, group: Group) -> Result<Record, RefusedRecord> {
-        group.finish(
+        let mut record = group.finish(
             &self.columns,
             self.layout.binding.mapping.equal_rows,
             &mut self.repeats,
             self.layout.has_declarations,
-        )
+        )?;
+        if self.layout.edits_conveyances() {
+            conveyances::remove_repeats(&mut record);
+        }
+        Ok(record)
     }
 
     fn start_group(&mut self, reference: Option<String>, place: Place) -> Group {

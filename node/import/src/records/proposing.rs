@@ -4,6 +4,11 @@ use precinto_records::RecordType;
 use precinto_tabular::{Error, Spelling, fold};
 
 use super::{
+    conveyances::{
+        self,
+        headings::{Heading, implied_code},
+        proposing::{propose_conveyances, propose_names},
+    },
     declarations, derived,
     layout::{self, key_field_of},
     shape::{Shape, field_name},
@@ -41,7 +46,7 @@ pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
 
 /// Advice shown for fields of a control result, to help the user choose valid columns and
 /// constants.
-const NOTES: [(&str, &str); 11] = [
+const NOTES: [(&str, &str); 14] = [
     ("controlled", r#"the date or time of the control; columns = ["DATE", "HOUR"] joins two"#),
     ("reference", "a column that identifies a record, or a digest of the imported columns"),
     (
@@ -63,12 +68,15 @@ const NOTES: [(&str, &str); 11] = [
         "author/method",
         "goods and laboratory need a control from 40 to 45, and images needs the control 30",
     ),
+    ("vehicles/0/plate", "vehicles/1/plate is the trailer; a cell can hold several plates"),
+    ("seal_numbers/0", "a cell can hold several numbers"),
+    ("transport_documents/0/number", "needs transport_documents/0/kind"),
     ("controls/0", "a dismissal has none"),
     ("hs_edition", "the year of the edition, such as 2022"),
 ];
 
 /// The optional fields of a control result that tables often have.
-const COMMON_OPTIONAL_FIELDS: [&str; 10] = [
+const COMMON_OPTIONAL_FIELDS: [&str; 14] = [
     "office",
     "route/departure",
     "route/destination",
@@ -79,6 +87,10 @@ const COMMON_OPTIONAL_FIELDS: [&str; 10] = [
     "irregularities/0/quantity/amount",
     "irregularities/0/quantity/unit",
     "irregularities/0/note",
+    "vehicles/0/plate",
+    "vessels/0/imo",
+    "seal_numbers/0",
+    "transport_documents/0/number",
 ];
 
 pub(crate) struct RecordTarget {
@@ -107,6 +119,7 @@ fn is_specialized(field: &str) -> bool {
     ["/checked/", "/suspicions/", "identifiers/", "operators/", "author/", "entered", "/model"]
         .iter()
         .any(|it| field.contains(it))
+        || conveyances::contains(field)
 }
 
 impl RecordTarget {
@@ -208,7 +221,10 @@ impl RecordTarget {
         let code_by_label = || self.labels(field)?.code(value);
         let code = match self.kind(field)? {
             Kind::Choice(codes) => {
-                codes.get(&code_key(value)).map(String::as_str).or_else(code_by_label)
+                let is_allowed = |code: &&str| codes.values().any(|it| it == code);
+                let code_by_name = || code_by_label().or_else(|| implied_code(value));
+                let code = codes.get(&code_key(value)).map(String::as_str);
+                code.or_else(|| code_by_name().filter(is_allowed))
             }
             Kind::UpperCaseCode(list) if list == "countries" => country(value),
             Kind::UpperCaseCode(list) if list == "currencies" => currency::find_code(value)
@@ -242,6 +258,7 @@ impl RecordTarget {
                 && !column.has_dates()
                 && !column.has_hours()
                 && !identifies_firms(column)
+                && Heading::read(&column.heading).is_none()
                 && column.is_mostly(|it| it.contains(char::is_numeric))
         };
         let columns = sources.free_columns.iter().copied();
@@ -259,6 +276,7 @@ impl RecordTarget {
     fn propose_control_result_fields(&self, sources: &mut Sources<'_>) {
         let mut fields: Vec<String> =
             self.shape.field_names().into_iter().filter(|it| !is_specialized(it)).collect();
+        propose_conveyances(sources);
         self.propose_by_headings(sources, &[HS.to_owned()]);
         if let Some(source) = sources.fields.get_mut(HS).filter(|it| it.is_proposed()) {
             let has_national_digits =
@@ -313,6 +331,10 @@ impl RecordTarget {
 /// is then omitted in the rows where that column is empty. For example, the constant irregularity
 /// type `drugs` is omitted in the rows that name no drug.
 fn when_condition(sources: &Sources<'_>, field: &str) -> Option<String> {
+    // The import itself omits an entry of a conveyance list that has only constants.
+    if conveyances::contains(field) {
+        return None;
+    }
     let is_optional = |parent: &&str| !["selection", "author", "controls"].contains(parent);
     let parents = field.rmatch_indices('/').map(|it| &field[..it.0]).filter(is_optional);
     // Skip a parent that is a list, such as `irregularities`. The list's other entries are not
@@ -349,6 +371,9 @@ impl ImportTarget for RecordTarget {
     fn propose(&self, sources: &mut Sources<'_>) {
         if self.record_type == RecordType::ControlResult {
             self.propose_control_result_fields(sources);
+            propose_names(sources);
+        } else if self.record_type == RecordType::ReferenceData {
+            propose_conveyances(sources);
         }
         let mut candidates = self.reference_rules(sources);
         let Some(digest_rule) = candidates.pop().filter(|it| !it.digest.is_empty()) else { return };

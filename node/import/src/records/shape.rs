@@ -81,6 +81,7 @@ impl Shape {
             ("share", _) => Kind::Decimal(Class::Share),
             ("reference", _) => Kind::Text(Class::Code),
             ("identifier", _) => Kind::Text(Class::Identifier),
+            ("proper_name", _) => Kind::Text(Class::Name),
             ("time", _) => Kind::Time,
             ("date", _) => Kind::Date,
             ("hs", _) => Kind::Hs,

@@ -47,7 +47,7 @@ pub(super) struct Merge {
     pub has_dropped_amount: bool,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Tree {
     Leaf(Value, Origin),
     /// An object, or a list if its keys are [`Step::Entry`]. List entries keep their order, and

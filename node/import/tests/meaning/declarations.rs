@@ -31,7 +31,7 @@ fn try_read(file: &[u8], mapping: &str, defaults: &str) -> Result<Sheet, Error> 
     Ok((good, errors, summary))
 }
 
-fn read(text: impl AsRef<[u8]>, defaults: &str) -> Sheet {
+pub(crate) fn read(text: impl AsRef<[u8]>, defaults: &str) -> Sheet {
     try_read(text.as_ref(), "", &format!("{DEFAULTS} {defaults}")).unwrap()
 }
 
@@ -215,13 +215,46 @@ fn a_refused_declaration_keeps_the_firms_and_containers_of_all_its_rows() {
          A,2026-03-14,100000001,,100630,1\n\
          A,2026-03-14,100000002,CSQU3054383,100630,2\n\
          B,2026-03-14,100000003,,100630,x\n\
-         C,2026-03-14,100000004,,100630,1,000\n",
+         C,2026-03-14,100000004,,100630,1,000\n\
+         D,2026-03-14,100000005,,100630,N/A\n",
     );
     let exporter = |value| json!({ "role": "exporter", "scheme": "duns", "value": value });
-    let operators =
-        json!([[exporter("100000001"), exporter("100000002")], [exporter("100000003")], null]);
+    let operators = json!([
+        [exporter("100000001"), exporter("100000002")],
+        [exporter("100000003")],
+        [exporter("100000004")],
+        [exporter("100000005")],
+    ]);
     assert_eq!(values(&all, "/operators"), operators);
-    assert_eq!(values(&all, "/reference"), json!(["A", "B", null]));
-    assert_eq!(values(&all, "/lines"), json!([[], [], null]));
+    assert_eq!(values(&all, "/reference"), json!(["A", "B", "C", "D"]));
+    assert_eq!(values(&all, "/lines"), json!([[], [], [], []]));
+    // The cells of C may have shifted, so the node must find no firm eligible.
+    let has_time = all.iter().map(|it| it.get("accepted").is_some());
+    assert_eq!(Vec::from_iter(has_time), [true, true, false, true]);
     assert_eq!(all[0]["identifiers"][0]["value"], "CSQU3054383");
+}
+
+#[test]
+fn a_refused_declaration_keeps_the_plates_of_all_its_rows_and_causes_no_notice() {
+    let text = "Reference,Date,Exporter,Plate,HS code\n\
+        A,2026-03-14,100000001,SBA1234,100630\n\
+        A,2026-03-14,100000002,STP4321,100630\n";
+    let plates = json!([{ "plate": "SBA1234" }, { "plate": "STP4321" }]);
+    assert_eq!(screened(text)[0]["vehicles"], plates);
+    let (_, errors, summary) = read(text, "operator_scheme=duns");
+    assert_refused(&errors, &[3], "differs from");
+    assert_eq!(summary.notices, []);
+}
+
+#[test]
+fn a_warning_has_its_row_and_column() {
+    let text = "Reference,Date,Direction,Transport,HS edition,Container,IMO,HS\n\
+        A,2026-03-14,import,1,2022,CSQU3054383,9074720,100630\n\
+        A,2026-03-14,import,1,2022,CSQU3054384,,080390\n";
+    let mapping = toml::from_str("zone = 'UTC'").unwrap();
+    let (all, _) = declarations::read(Cursor::new(text), &mapping, &[].into()).unwrap();
+    let expected = [("/identifiers/1/value", 3, "Container"), ("/vessels/0/imo", 2, "IMO")];
+    let expected =
+        expected.map(|(pointer, line, column)| (pointer.into(), line.into(), column.into()));
+    assert_eq!(all[0].as_ref().unwrap().invalid_cells, expected);
 }

@@ -21,7 +21,7 @@ fn examples(record_type: RecordType) -> Vec<Value> {
     files.iter().map(|it| serde_json::from_slice(&fs::read(it).unwrap()).unwrap()).collect()
 }
 
-fn exported(record_type: RecordType, documents: &[Value]) -> String {
+pub(crate) fn exported(record_type: RecordType, documents: &[Value]) -> String {
     let mut export = Export::new(record_type);
     let rows: Vec<_> = documents.iter().flat_map(|it| export.rows(it.clone())).collect();
     let names: Vec<_> = export.columns().into_iter().map(|it| it.0).collect();
@@ -35,7 +35,7 @@ fn exported(record_type: RecordType, documents: &[Value]) -> String {
 }
 
 /// Returns each document, or the errors of its rows.
-fn imported(record_type: RecordType, table: &str) -> Vec<Value> {
+pub(crate) fn imported(record_type: RecordType, table: &str) -> Vec<Value> {
     let mut documents = Vec::new();
     records::read::<Error>(Cursor::new(table), record_type, &Mapping::default(), |record| {
         documents.push(record.map_or_else(|it| json!(it.errors), |it| it.document));

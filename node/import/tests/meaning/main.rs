@@ -1,6 +1,7 @@
 //! Tests of cells whose meaning depends on their column, their file, or the sheet's formatting.
 #![allow(clippy::unwrap_used)]
 
+mod conveyances;
 mod declarations;
 mod entries;
 mod exported;

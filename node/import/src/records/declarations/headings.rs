@@ -12,13 +12,14 @@ use serde_json::{Value, json};
 use crate::{
     currency,
     records::{
+        conveyances,
         shape::{Shape, field_name},
         value::Kind,
     },
 };
 
 /// The roles of operators, with their folded names.
-pub(super) const ROLES: [(&str, &str); 7] = [
+pub(in crate::records) const ROLES: [(&str, &str); 7] = [
     ("importer", "importer importador importateur"),
     ("exporter", "exporter exportador exportateur"),
     ("declarant", "declarant declarante despachante broker"),
@@ -183,7 +184,10 @@ pub(crate) fn is_part_of_heading(word: &str) -> bool {
 /// vaguer headings for that field.
 pub(super) fn find(heading: &str) -> Option<(String, bool)> {
     if let Some((path, _)) = SHAPE.find(heading) {
-        return Some((field_name(&path), true));
+        // The plan assigns an everyday heading such as `Seal numbers`, which may occur twice.
+        let name = field_name(&path);
+        let is_path = heading.contains(['/', '.', '_']) || !conveyances::contains(&name);
+        return is_path.then_some((name, true));
     }
     if let Some(entry) = FIELDS.get(&fold(heading)) {
         return Some(entry.clone());

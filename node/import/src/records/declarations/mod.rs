@@ -1,4 +1,4 @@
-//! Tables whose rows are the lines of declarations (`schemas/declaration/1.json`), for scoring.
+//! Tables whose rows are the lines of declarations (`schemas/declaration/2.json`), for scoring.
 //!
 //! This module reuses the reader for records. Declarations are not stored, so the format is more
 //! lenient and accepts an analyst's plain sheet: everyday headings, one column for each operator,
@@ -13,13 +13,17 @@ use std::{
     io::{Read, Seek},
 };
 
+use precinto_records::Problem;
 use precinto_tabular::Error;
 use serde_json::{Value, json};
 
-use self::headings::{ROLES, SHAPE};
-pub(super) use self::headings::{currency_of, is_part_of_heading};
+use self::headings::SHAPE;
+pub(super) use self::headings::{ROLES, currency_of, is_part_of_heading};
 pub use self::{headings::field, plan::Plan};
-use super::{Record, RefusedRecord, Summary, read_rows, shape::Step, tree::Tree};
+use super::{
+    Record, RefusedRecord, Summary, conveyances, layout::MALFORMED_ROW, read_rows, shape::Step,
+    tree::Tree,
+};
 use crate::{Mapping, Place, RowError, survey::Table};
 
 /// Default values for all rows, keyed by field name. A default applies only if neither a column nor
@@ -37,6 +41,8 @@ pub struct Declaration {
     pub lines: Vec<u64>,
     /// The document, as JSON.
     pub text: String,
+    /// The JSON pointer, the row and the column of each invalid value.
+    pub invalid_cells: Vec<(String, Place, String)>,
 }
 
 /// Returns the fields of a declaration table. Each name is paired with `true` if the field is
@@ -64,10 +70,6 @@ pub fn read(
         Table { input, mapping, field_for_heading: &field, parsed: None },
         |head| plan.insert(Plan::new(head, mapping, defaults)?).layout(head),
         |record| {
-            let to_screenable = |refused: RefusedRecord| RefusedRecord {
-                readable: refused.readable.map(screenable_part),
-                ..refused
-            };
             declarations.push(record.and_then(validate).map_err(to_screenable));
             Ok(())
         },
@@ -100,6 +102,17 @@ pub fn read(
     Ok((declarations, summary))
 }
 
+/// Replaces the readable rows of a refused declaration with the document that a node screens.
+fn to_screenable(refused: RefusedRecord) -> RefusedRecord {
+    let mut readable = refused.readable.map(screenable_part);
+    // A shifted cell may put a firm in another role. Without the time of acceptance, the node finds
+    // no operator eligible.
+    if refused.errors.iter().any(|it| it.code == MALFORMED_ROW) {
+        readable.as_mut().and_then(Value::as_object_mut).and_then(|it| it.remove("accepted"));
+    }
+    RefusedRecord { readable, ..refused }
+}
+
 /// Validates a declaration, and maps each validation error to its row and column.
 fn validate(mut record: Record) -> Result<Declaration, RefusedRecord> {
     move_operators_to_list(&mut record.tree);
@@ -110,15 +123,40 @@ fn validate(mut record: Record) -> Result<Declaration, RefusedRecord> {
     let reference = record.document["reference"].as_str().map(String::from);
     let declaration = precinto_records::Declaration::read(text.as_bytes());
     if declaration.is_scorable() {
-        return Ok(Declaration { reference, place, lines: record.lines, text });
+        let invalid_cells = locate_warnings(&record, &document, declaration.warnings);
+        return Ok(Declaration { reference, place, lines: record.lines, text, invalid_cells });
     }
     let origins = record.origins();
-    let error = |problem: precinto_records::Problem| {
+    let error = |problem: Problem| {
         RowError::from_validation_error(origins.locate(&problem.pointer), problem, &document)
     };
     let mut errors: Vec<_> = declaration.faults.into_iter().map(error).collect();
     errors.sort_by_key(RowError::place);
     Err(RefusedRecord { reference, place, lines: record.lines, errors, readable: Some(document) })
+}
+
+/// Returns the pointer, the row and the column of each warning about `document`.
+fn locate_warnings(
+    record: &Record,
+    document: &Value,
+    warnings: Vec<Problem>,
+) -> Vec<(String, Place, String)> {
+    if warnings.is_empty() {
+        return Vec::new();
+    }
+    let origins = record.origins();
+    let containers = record.document["containers"].as_array().map_or(&[][..], Vec::as_slice);
+    let locate = |Problem { pointer, .. }| {
+        let identifier =
+            document.pointer(&pointer).filter(|_| pointer.starts_with("/identifiers/"));
+        let (place, column) = match containers.iter().position(|it| it.get("number") == identifier)
+        {
+            Some(index) => origins.locate(&format!("/containers/{index}/number")),
+            None => origins.locate(&pointer),
+        };
+        (pointer, place, column)
+    };
+    warnings.into_iter().map(locate).collect()
 }
 
 /// Moves the table's `containers` into the declaration's `identifiers`.
@@ -140,8 +178,9 @@ fn add_entry(document: &mut Value, list: &str, entry: Value) {
 }
 
 /// Combines the readable rows of a refused declaration into a document that a node screens. The
-/// document has the operators and identifiers of all rows, even if the rows contradict each other.
-/// It has no lines, because the node must not score what the table failed to state.
+/// document has the operators, identifiers and conveyance lists of all rows, even if the rows
+/// contradict each other. It has no lines, because the node must not score what the table failed to
+/// state.
 fn screenable_part(readable: Value) -> Value {
     let rows = match readable {
         Value::Array(rows) => rows,
@@ -155,7 +194,9 @@ fn screenable_part(readable: Value) -> Value {
             if ROLES.iter().any(|(role, _)| *role == name) {
                 value["role"] = name.into();
                 add_entry(&mut combined, "operators", value);
-            } else if ["operators", "identifiers"].contains(&name.as_str()) {
+            } else if ["operators", "identifiers"].contains(&name.as_str())
+                || conveyances::contains(&name)
+            {
                 let entries = value.as_array().into_iter().flatten();
                 entries.for_each(|it| add_entry(&mut combined, &name, it.clone()));
             } else if combined.get(&name).is_none() {

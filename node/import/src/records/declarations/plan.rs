@@ -13,7 +13,10 @@ use crate::{
     Binding, Mapping, Notice, RowError, Rule, Source,
     binding::bad_columns,
     mapping::label,
-    records::layout::{Layout, class, required_field_of},
+    records::{
+        conveyances::headings::{Entry, EntryColumn, Heading, entries},
+        layout::{Layout, class, required_field_of},
+    },
 };
 
 /// The field that identifies the declaration to which a row belongs.
@@ -35,6 +38,8 @@ pub struct Plan {
     pub(super) notices: Vec<Notice>,
     /// For each field that takes its value from a default, the key of that default.
     default_keys: BTreeMap<String, String>,
+    /// The fields of conveyance lists whose headings have other meanings too.
+    ambiguous_fields: Vec<String>,
 }
 
 impl Plan {
@@ -48,8 +53,10 @@ impl Plan {
             missing: Vec::new(),
             notices: Vec::new(),
             default_keys: BTreeMap::new(),
+            ambiguous_fields: Vec::new(),
         };
         plan.prefer_exact_headings(head)?;
+        plan.assign_conveyances(head)?;
         let binding = plan.mapping.bind_partly(head, field)?;
         let mut supplied_fields: BTreeSet<String> =
             binding.fields.iter().map(|it| it.name.clone()).collect();
@@ -137,6 +144,29 @@ impl Plan {
         Ok(())
     }
 
+    /// Gives the unread columns of vehicles, vessels, seals, transport documents and named firms
+    /// their entries. No two of these columns compete for a field, so they never refuse a table.
+    fn assign_conveyances(&mut self, head: &Head) -> Result<(), Error> {
+        let binding = self.mapping.bind_partly(head, field)?;
+        let unknown = binding.unread.iter().filter(|(_, heading)| field(heading).is_none());
+        let columns = unknown.filter_map(|(index, it)| Some((*index, Heading::read(it)?)));
+        let used_fields = Vec::from_iter(binding.fields.iter().map(|it| it.name.as_str()));
+        for Entry { path, columns, implied } in entries(&Vec::from_iter(columns), &used_fields) {
+            // An unknown kind would prevent the score, and only an airline's waybill is matched
+            // differently from other documents.
+            let implied =
+                implied.or(path.starts_with("transport_documents/").then_some(("kind", "other")));
+            for EntryColumn { index, field, is_ambiguous } in columns {
+                self.set(&field, Rule { column: Some(label(index, "")), ..Rule::default() });
+                self.ambiguous_fields.extend(is_ambiguous.then_some(field));
+            }
+            if let Some((name, value)) = implied {
+                self.set(&format!("{path}/{name}"), constant(value));
+            }
+        }
+        Ok(())
+    }
+
     /// Applies the table's currency column to every amount that has no currency. If there is no
     /// such column, returns the currency fields that still need a source.
     fn share_currency(
@@ -177,7 +207,7 @@ impl Plan {
         match binding.fields.iter().position(|it| it.name == KEY_FIELD && !it.columns().is_empty())
         {
             Some(key) if self.missing.is_empty() => {
-                Ok(Layout::for_declarations(&SHAPE, binding, key))
+                Ok(Layout::for_declarations(&SHAPE, binding, key, self.ambiguous_fields.clone()))
             }
             _ => {
                 let missing = if self.missing.is_empty() {

@@ -3,7 +3,10 @@
 
 use precinto_tabular::{Row, RowKind};
 
-use crate::{RowError, records::layout::Layout};
+use crate::{
+    RowError,
+    records::{conveyances, layout::Layout},
+};
 
 /// Detects *stray* rows: rows without a readable reference that may belong to an adjacent
 /// declaration. Each row is compared with the row above it.
@@ -24,6 +27,7 @@ impl StrayRowDetector {
             *index != layout.key_index
                 && !field.name.starts_with("lines/")
                 && !field.name.starts_with("identifiers/")
+                && !conveyances::contains(&field.name)
         });
         let line_field = fields.iter().find(|it| it.name == "lines/0/line");
         StrayRowDetector {
