@@ -1,6 +1,6 @@
 //! The input of commands that take declarations: JSON documents, or a table.
 
-use std::{io::Cursor, path::Path};
+use std::{collections::BTreeMap, io::Cursor, path::Path};
 
 use precinto_client::types::Fault;
 use precinto_import::{
@@ -41,11 +41,30 @@ pub(crate) struct TableOptions {
 }
 
 /// The declarations in a file, in the order in which they appear.
+#[derive(Default)]
 pub(crate) struct Declarations {
     /// The declarations as JSON documents. They are already validated if they come from a table,
     /// but not if they come from a JSON file.
     pub(crate) documents: Vec<Document>,
     pub(crate) refused: Vec<InvalidDeclaration>,
+    pub(crate) invalid_cells: InvalidCells,
+}
+
+/// The row and the column of each invalid value in a table's `documents`, by the place of its
+/// declaration and its JSON pointer.
+#[derive(Default)]
+pub(crate) struct InvalidCells(BTreeMap<(Place, String), (Place, String)>);
+
+impl InvalidCells {
+    /// Replaces the JSON pointer in a warning about the declaration at `first_row` with the name of
+    /// the column.
+    pub(crate) fn name_column(&self, first_row: Place, warning: &mut Fault) {
+        let Some((row, column)) = self.0.get(&(first_row, warning.pointer.clone())) else { return };
+        warning.pointer.clone_from(column);
+        if *row != first_row {
+            warning.hint = format!("on line {row}: {}", warning.hint);
+        }
+    }
 }
 
 /// A declaration in a table that failed validation.
@@ -78,7 +97,7 @@ impl TableOptions {
                 parsed_json => {
                     let parsed_json = parsed_json.map_err(|it| reading::failure(file, it))?;
                     let documents = documents::with_positions(file, parsed_json)?;
-                    return Ok(Declarations { documents, refused: Vec::new() });
+                    return Ok(Declarations { documents, ..Declarations::default() });
                 }
             }
         }
@@ -108,10 +127,15 @@ impl TableOptions {
         if !summary.unread.is_empty() {
             output::notice(format_args!("{name}: not read: {}", summary.unread.join(", ")));
         }
-        let mut result = Declarations { documents: Vec::new(), refused: Vec::new() };
+        let mut result = Declarations::default();
         for declaration in parsed {
             match declaration {
-                Ok(it) => result.documents.push(Document { place: it.place, text: it.text }),
+                Ok(declarations::Declaration { place, text, invalid_cells, .. }) => {
+                    result.documents.push(Document { place, text });
+                    for (pointer, row, column) in invalid_cells {
+                        result.invalid_cells.0.insert((place, pointer), (row, column));
+                    }
+                }
                 Err(invalid) => {
                     let faults = invalid
                         .errors

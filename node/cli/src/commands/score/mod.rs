@@ -37,7 +37,7 @@ use crate::{
 /// Options of `precinto score`.
 #[derive(Debug, Args)]
 pub struct ScoreArgs {
-    /// JSON file with one declaration (schemas/declaration/1.json) or with one on each line, or a
+    /// JSON file with one declaration (schemas/declaration/2.json) or with one on each line, or a
     /// table (CSV, XLSX, XLS, ODS) with a row for each line of a declaration; - for standard input
     file: PathBuf,
     /// Name of a registered model; default: the active model
@@ -126,7 +126,8 @@ impl ScoreResults {
 impl ScoreArgs {
     /// Scores the file. Invalid declarations are reported, and make the command end with status 1.
     pub async fn run(mut self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let Declarations { mut documents, mut refused } = self.table.read(&self.file)?;
+        let Declarations { mut documents, mut refused, invalid_cells } =
+            self.table.read(&self.file)?;
         let is_local = self.backtest || self.model_file.is_some();
         if !is_local && !self.features {
             documents.extend(refused.iter_mut().filter_map(|it| it.readable.take()));
@@ -181,6 +182,10 @@ impl ScoreArgs {
         } = results;
         let hindsight_count = omitted_hindsight_count + count_with_hindsight(&outcomes);
         let mut outcomes = with_bad_rows(outcomes, refused);
+        for outcome in &mut outcomes {
+            let place = outcome.place();
+            outcome.warnings.iter_mut().for_each(|it| invalid_cells.name_column(place, it));
+        }
         let mut omitted_flags = Vec::new();
         if let Some(top) = self.top {
             omitted_flags = outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
@@ -257,7 +262,7 @@ fn with_bad_rows(mut outcomes: Vec<Outcome>, bad_rows: Vec<InvalidDeclaration>) 
     for InvalidDeclaration { reference, place, faults, .. } in bad_rows {
         match outcomes.binary_search_by_key(&place, Outcome::place) {
             Ok(position) => outcomes[position].score.faults = faults,
-            Err(_) => unsent.push(Outcome::refused(reference, place, faults)),
+            Err(_) => unsent.push(Outcome::bad_rows(reference, place, faults)),
         }
     }
     outcomes.append(&mut unsent);

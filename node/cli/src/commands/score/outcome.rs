@@ -8,7 +8,7 @@ use precinto_import::Place;
 use precinto_records::{Declaration, Problem};
 use precinto_wire::screening::Screening;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::screening;
 use crate::{
@@ -60,7 +60,7 @@ impl Outcome {
         Outcome { model, score, ..Outcome::refused(reference, document.place, Vec::new()) }
     }
 
-    pub(super) fn refused(reference: Option<String>, place: Place, faults: Vec<Fault>) -> Outcome {
+    fn refused(reference: Option<String>, place: Place, faults: Vec<Fault>) -> Outcome {
         let mut score = DetailedScore::default();
         score.faults = faults;
         Outcome {
@@ -72,6 +72,15 @@ impl Outcome {
             warnings: Vec::new(),
             reference,
         }
+    }
+
+    /// Returns the outcome for the invalid rows of a table, if the node received nothing of them.
+    pub(super) fn bad_rows(reference: Option<String>, place: Place, faults: Vec<Fault>) -> Outcome {
+        let declaration =
+            Declaration::read(json!({ "reference": reference }).to_string().as_bytes());
+        let mut outcome = Outcome::refused(reference, place, faults);
+        outcome.score.reference = declaration.reference().map(str::to_owned);
+        outcome
     }
 
     pub(super) fn invalid(document: &Document, declaration: Declaration) -> Outcome {
@@ -115,11 +124,16 @@ impl Outcome {
     pub(super) fn print(&self) {
         let Outcome { model, score, .. } = self;
         let place = self.place();
-        for Fault { pointer, code, hint } in &score.faults {
-            output::notice(format_args!("line {place}: {pointer:?} {hint} [{code}]"));
+        // An error about a whole row or document has no pointer.
+        let describe = |Fault { pointer, code, hint }: &Fault| match pointer.is_empty() {
+            true => format!("line {place}: {hint} [{code}]"),
+            false => format!("line {place}: {pointer:?} {hint} [{code}]"),
+        };
+        for fault in &score.faults {
+            output::notice(format_args!("{}", describe(fault)));
         }
-        for Fault { pointer, code, hint } in &self.warnings {
-            output::notice(format_args!("warning: line {place}: {pointer:?} {hint} [{code}]"));
+        for warning in &self.warnings {
+            output::notice(format_args!("warning: {}", describe(warning)));
         }
         let related = self.describe(screening::related);
         if self.is_refused() && !(score.random || self.is_flagged()) && related.is_empty() {
@@ -261,7 +275,8 @@ pub(super) fn write_table(
     for outcome @ Outcome { input_line, model, score, reference, .. } in outcomes {
         let format_score = |score: Option<f64>| score.map(|it| format!("{it:.6}"));
         let format_faults = |faults: &[Fault]| {
-            Vec::from_iter(faults.iter().map(|it| format!("{} {}", it.pointer, it.hint))).join("; ")
+            let describe = |it: &Fault| format!("{} {}", it.pointer, it.hint).trim().to_owned();
+            Vec::from_iter(faults.iter().map(describe)).join("; ")
         };
         let money = score.at_stake.as_ref();
         let threat_scores = threats.iter().map(|it| outcome.threat(it));
