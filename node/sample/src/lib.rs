@@ -47,6 +47,13 @@
 //! | six importers | about 2 % together | 15 % |
 //! | one declarant | about 6 % | 5 % |
 //!
+//! # Conveyances
+//! [`Sample::with_conveyances`] adds plates for road freight, vessels and seal numbers for sea
+//! freight, and a transport document and a firm's name for all modes. Every declaration has them.
+//! A control result has those of its declaration only if its finding is serious, and so does the
+//! scan that led to the result. The members share the trucks and the vessels. No value says
+//! anything about the risk of a consignment.
+//!
 //! # Shapes
 //! Plain samples are complete and uniform, but real data is not. [`Sample::with_shapes`] adds the
 //! distortions (*shapes*) below. Their magnitudes are plausible assumptions, not measurements, and

@@ -53,6 +53,7 @@ pub struct Sample {
     /// The distortions with which the sample imitates real data; the CLI calls them shapes. They
     /// are in the order of [`Shape::ALL`], without duplicates.
     pub(crate) shapes: Vec<Shape>,
+    pub(crate) has_conveyances: bool,
 }
 
 impl Sample {
@@ -80,6 +81,7 @@ impl Sample {
             calendar,
             options,
             shapes: Vec::new(),
+            has_conveyances: false,
         })
     }
 
@@ -88,6 +90,13 @@ impl Sample {
     #[must_use]
     pub fn with_shapes(self, shapes: &[Shape]) -> Sample {
         Sample { shapes: Shape::ALL.into_iter().filter(|it| shapes.contains(it)).collect(), ..self }
+    }
+
+    /// Adds vehicles, vessels, seal numbers, transport documents and named firms to the documents.
+    /// All other values stay as they are.
+    #[must_use]
+    pub fn with_conveyances(self) -> Sample {
+        Sample { has_conveyances: true, ..self }
     }
 
     /// Returns the authorizations of the member's AEOs, as rows of a JSON Lines import file.

@@ -1,5 +1,7 @@
 //! Tests that samples are valid records, are deterministic, and have their documented properties.
 
+#[path = "sample/conveyances.rs"]
+mod conveyances;
 #[path = "sample/shapes.rs"]
 mod shapes;
 
@@ -140,7 +142,7 @@ const SHARED_OF_LINE: [&str; 6] = ["line", "hs", "description", "origin", "net_m
 
 #[test]
 fn each_control_result_has_its_own_declaration() {
-    let schema = include_str!("../../../schemas/declaration/1.json");
+    let schema = include_str!("../../../schemas/declaration/2.json");
     let schema = jsonschema::validator_for(&serde_json::from_str(schema).unwrap()).unwrap();
     for member in MEMBERS {
         let sample = sample(member, 100, 0);

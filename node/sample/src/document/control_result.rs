@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::{
-    DeclaredFields, HS_EDITION, Identifier, Money, Participant, Quantity, Route, identifiers,
-    participants, place, route, to_json_line,
+    Conveyances, DeclaredFields, HS_EDITION, Identifier, Money, Participant, Quantity, Route,
+    identifiers, participants, place, route, to_json_line,
 };
 use crate::{
     control::{Check, Control, Reason},
@@ -29,6 +29,8 @@ struct ControlResult {
     direction: &'static str,
     identifiers: Vec<Identifier>,
     operators: Vec<Participant>,
+    #[serde(flatten)]
+    conveyances: Conveyances,
     transport_mode: &'static str,
     route: Route,
     hs_edition: &'static str,
@@ -126,6 +128,7 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
         direction: consignment.direction,
         identifiers: identifiers(sample, declaration),
         operators: participants(sample, declaration),
+        conveyances: Conveyances::of_control(sample, control),
         transport_mode: office.transport_mode(),
         route: route(sample, declaration),
         hs_edition: HS_EDITION,

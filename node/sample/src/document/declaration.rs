@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use super::{
-    DeclaredFields, HS_EDITION, Identifier, Money, Participant, Route, identifiers, participants,
-    place, route, to_json_line,
+    Conveyances, DeclaredFields, HS_EDITION, Identifier, Money, Participant, Route, identifiers,
+    participants, place, route, to_json_line,
 };
 use crate::{
     consignment::Consignment,
@@ -26,6 +26,8 @@ struct DeclarationDocument {
     payment: &'static str,
     identifiers: Vec<Identifier>,
     operators: Vec<Participant>,
+    #[serde(flatten)]
+    conveyances: Conveyances,
     transport_mode: &'static str,
     route: Route,
     hs_edition: &'static str,
@@ -66,6 +68,7 @@ pub(crate) fn declaration(sample: &Sample, declaration: &Declaration<'_>) -> Str
         payment,
         identifiers: identifiers(sample, declaration),
         operators: participants(sample, declaration),
+        conveyances: Conveyances::of_declaration(sample, declaration),
         transport_mode: consignment.office.transport_mode(),
         route: route(sample, declaration),
         hs_edition: HS_EDITION,

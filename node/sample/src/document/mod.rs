@@ -6,6 +6,7 @@ mod annotations;
 mod authorization;
 mod codes;
 mod control_result;
+mod conveyances;
 mod declaration;
 mod reference_data;
 
@@ -15,6 +16,7 @@ use serde::Serialize;
 pub(crate) use self::{
     authorization::authorization,
     control_result::control_result,
+    conveyances::Conveyances,
     declaration::{declaration, truth},
     reference_data::{ScanInput, reference_data},
 };

@@ -2,7 +2,9 @@
 
 use serde::Serialize;
 
-use super::{HS_EDITION, Identifier, Quantity, annotations::Annotations, to_json_line};
+use super::{
+    Conveyances, HS_EDITION, Identifier, Quantity, annotations::Annotations, to_json_line,
+};
 use crate::{
     consignment::Consignment,
     irregularity::{HiddenGoods, Irregularity},
@@ -22,6 +24,7 @@ pub(crate) struct ScanInput<'a> {
     pub(crate) irregularity: Option<&'static Irregularity>,
     /// Present for the scans of the demo network.
     pub(crate) plan: Option<Plan>,
+    pub(crate) conveyances: Conveyances,
 }
 
 #[derive(Serialize)]
@@ -33,6 +36,8 @@ struct ReferenceData<'a> {
     images: Vec<Image<'a>>,
     device: Device,
     identifiers: [Identifier; 1],
+    #[serde(flatten)]
+    conveyances: &'a Conveyances,
     hs_edition: &'static str,
     goods: Contents,
     taxonomy: Taxonomy,
@@ -123,6 +128,7 @@ pub(crate) fn reference_data(sample: &Sample, input: &ScanInput<'_>, rng: &mut R
         images: views.iter().map(image).collect(),
         device: Device { maker: "Precinto", model: plan.map_or("sample", |it| it.scanner) },
         identifiers: [Identifier { scheme: "container", value: consignment.container.into() }],
+        conveyances: &input.conveyances,
         hs_edition: HS_EDITION,
         goods,
         taxonomy: Taxonomy { table: "cargo-labels", version: "2026-1" },

@@ -38,7 +38,7 @@ impl Office {
 /// Modes of transport.
 pub(crate) const SEA: &str = "1";
 pub(crate) const AIR: &str = "4";
-const ROAD: &str = "3";
+pub(crate) const ROAD: &str = "3";
 
 /// Defines a country whose administration can be a member.
 const fn member(

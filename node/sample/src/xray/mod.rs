@@ -15,7 +15,7 @@ pub(crate) use self::{
 use crate::{
     consignment::Consignment,
     control::Control,
-    document::{self, ScanInput},
+    document::{self, Conveyances, ScanInput},
     rng::Rng,
     sample::Sample,
     world::countries::AIR,
@@ -87,8 +87,18 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let captured_at = sample.calendar.draw_event_time(number, sample.options.images, &mut rng);
     let control = inspected_consignment
         .map(|consignment| Control::after_scan(sample, number, captured_at, consignment));
+    let conveyances =
+        control.as_ref().map(|it| Conveyances::of_scan(sample, it)).unwrap_or_default();
     let confirmation = control.map(|it| document::control_result(sample, &it));
-    let input = ScanInput { number, captured_at, views: &views, consignment, irregularity, plan };
+    let input = ScanInput {
+        number,
+        captured_at,
+        views: &views,
+        consignment,
+        irregularity,
+        plan,
+        conveyances,
+    };
     let record = document::reference_data(sample, &input, &mut rng);
     let View { sha256, file: image, .. } = views.remove(0);
     let other_views = views.into_iter().map(|it| (it.sha256, it.file)).collect();

@@ -12,7 +12,7 @@ fn shaped(member: &str, control_results: u64, shapes: &[Shape]) -> Sample {
 fn shaped_samples_are_valid_and_keep_the_truth() {
     let checker = Checker::new(Tables::default());
     let now_ms = options("", 0, 0).until.start_ms();
-    let schema = include_str!("../../../../schemas/declaration/1.json");
+    let schema = include_str!("../../../../schemas/declaration/2.json");
     let schema = jsonschema::validator_for(&serde_json::from_str(schema).unwrap()).unwrap();
     for member in MEMBERS {
         let shaped = shaped(member, 200, &Shape::ALL);

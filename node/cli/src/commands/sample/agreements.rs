@@ -1,12 +1,17 @@
 //! Sharing agreements and mutual recognition arrangements of the demo data.
 
 use futures::future::try_join_all;
-use precinto_client::types::{NewAgreement, NewMra, Share, SharingTerms};
+use precinto_client::{
+    Client, ClientError, Request,
+    types::{NewAgreement, NewMra, Share, SharingTerms, TransactionAnswer},
+};
 use precinto_protocol::{
     aeo::SupplyChainRole,
     agreements::Purpose::{self, JointOperation, Recognition, RiskModels, Training},
     commitment::RecordType::{self, Aeo, ControlResult, Document, ReferenceData},
 };
+use serde::Serialize;
+use serde_json::{Value, json};
 
 use super::load::Member;
 use crate::{TRANSACTION_TIMEOUT, commands::tx};
@@ -84,6 +89,10 @@ const AGREEMENTS: [Agreement; 7] = [
     },
 ];
 
+/// The schemas that an agreement names in its annex if it shares their record type.
+const ANNEX_SCHEMAS: [(RecordType, &str); 2] =
+    [(ControlResult, "control-result/3"), (ReferenceData, "reference-data/4")];
+
 struct Arrangement {
     id: &'static str,
     /// The parties, starting with the proposer.
@@ -132,6 +141,44 @@ fn to_strings<T: ToString>(items: &[T]) -> Vec<String> {
     items.iter().map(T::to_string).collect()
 }
 
+/// Sends a write with the digest of an annex, if there is one, and waits for its transaction.
+async fn write(
+    client: &Client,
+    path: &[&str],
+    body: &impl Serialize,
+    annex: Option<&str>,
+) -> Result<TransactionAnswer, ClientError> {
+    let timeout_ms = TRANSACTION_TIMEOUT.as_millis().to_string();
+    let mut query = vec![("wait", "committed"), ("timeout_ms", timeout_ms.as_str())];
+    query.extend(annex.map(|digest| ("annex", digest)));
+    client.call(Request::Signed(body), path, &query).await
+}
+
+/// Proposes an agreement, and returns the digest of its annex. The agreement has no annex if it
+/// needs none, or if the channel's contract is too old to store one.
+async fn propose(proposer: &Client, agreement: &NewAgreement) -> anyhow::Result<Option<String>> {
+    let is_shared = |record_type: &RecordType| {
+        agreement.terms.shares.iter().any(|it| it.record_type == record_type.name())
+    };
+    let schemas = Vec::from_iter(ANNEX_SCHEMAS.iter().filter(|it| is_shared(&it.0)).map(|it| it.1));
+    if !schemas.is_empty() {
+        // Add the annex directly to the JSON, because the Rust client's types cannot gain a field.
+        let mut body = json!(agreement);
+        body["terms"]["schemas"] = json!(schemas);
+        match write(proposer, &["v1", "agreements"], &body, None).await {
+            Err(error) if error.code() == Some("contract-outdated") => {}
+            response => {
+                tx::check_committed(&response?)?;
+                let path = ["v1", "agreements", &agreement.id];
+                let stored: Value = proposer.call(Request::<()>::Get, &path, &()).await?;
+                return Ok(stored["annex"].as_str().map(str::to_owned));
+            }
+        }
+    }
+    tx::check_committed(&proposer.propose_agreement(agreement, Some(TRANSACTION_TIMEOUT)).await?)?;
+    Ok(None)
+}
+
 /// Proposes the sharing agreements, and brings each to its intended state.
 pub(super) async fn create_sharing_agreements(members: &[Member]) -> anyhow::Result<()> {
     let set_up_agreement = async |&Agreement { id, parties: ids, shares, purposes, state }| {
@@ -154,18 +201,11 @@ pub(super) async fn create_sharing_agreements(members: &[Member]) -> anyhow::Res
         };
         let ids = parties.iter().map(|it| it.id.clone()).collect();
         let agreement = NewAgreement { id: id.into(), parties: ids, terms };
-        let proposer = &parties[0].staff.supervisor;
-        tx::check_committed(
-            &proposer.propose_agreement(&agreement, Some(TRANSACTION_TIMEOUT)).await?,
-        )?;
+        let annex = propose(&parties[0].staff.supervisor, &agreement).await?;
         let change = async |party: &Member, change: &str| {
-            tx::check_committed(
-                &party
-                    .staff
-                    .supervisor
-                    .change_agreement(id, change, Some(TRANSACTION_TIMEOUT))
-                    .await?,
-            )
+            let path = ["v1", "agreements", id, change];
+            let annex = annex.as_deref().filter(|_| change == "sign");
+            tx::check_committed(&write(&party.staff.supervisor, &path, &(), annex).await?)
         };
         if state != State::Proposed {
             try_join_all(parties[1..].iter().map(|it| change(it, "sign"))).await?;

@@ -149,7 +149,7 @@ async fn prepare_member(dir: &Path, node: &Node) -> anyhow::Result<Member> {
     let folder = member_sample_dir(dir, &id);
     let output_dir = folder.clone();
     let write_task = tokio::task::spawn_blocking(move || {
-        let sample = Sample::new(options)?;
+        let sample = Sample::new(options)?.with_conveyances();
         write_demo(&sample, &output_dir).map(|_| sample)
     });
     let staff = Staff::create(dir, node).await;

@@ -91,7 +91,8 @@ impl SampleArgs {
         let is_chosen =
             |shape: &Shape| self.shapes.iter().any(|it| it == shape.name() || it == ALL_SHAPES);
         let shapes: Vec<Shape> = Shape::ALL.into_iter().filter(is_chosen).collect();
-        let sample = Sample::new(options).map_err(sample_failure)?.with_shapes(&shapes);
+        let sample =
+            Sample::new(options).map_err(sample_failure)?.with_shapes(&shapes).with_conveyances();
         let manifest = write_sample(&sample, &self.folder).map_err(sample_failure)?;
         if json {
             output::json(&manifest);

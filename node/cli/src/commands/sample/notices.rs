@@ -107,6 +107,10 @@ fn seizure(member: &Member, partner: &Member, irregularity: &Value) -> anyhow::R
         "operators": [
             { "role": "exporter", "scheme": exporter.scheme, "value": exporter.identifier },
         ],
+        "vehicles": [
+            { "plate": format!("QZ{} 1017", &departure[..1]), "country": departure },
+            { "plate": format!("QZ{} 2034", &departure[..1]), "country": departure },
+        ],
         "transport_mode": "3",
         "route": { "departure": departure, "destination": destination },
         "hs_edition": earlier["hs_edition"],
