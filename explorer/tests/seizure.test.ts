@@ -392,7 +392,7 @@ story(
       // The copy is fetched again without a ledger event.
       const hasPlate = async (): Promise<boolean> =>
         (await (await partner.request.get(`/v1/search?q=${otherSpelling}`)).json()).records.length > 0;
-      for (let attempt = 0; attempt < 300 && !(await hasPlate()); attempt++) await partner.waitForTimeout(200);
+      for (let attempt = 0; attempt < 120 && !(await hasPlate()); attempt++) await partner.waitForTimeout(500);
       await partner.goto(`/controls?kind=plate&identifier=${otherSpelling}`);
       await partner.getByRole("link", { name: truck }).click();
       await see(partner, `${plate} (Uruguay)`);

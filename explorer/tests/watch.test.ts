@@ -144,7 +144,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     await see(results, "This list may be out of date.");
     const lines = readFileSync(await saved(brazil, "Export the results (CSV)"), "utf8").split("\r\n");
     assert.equal(lines.length, 66);
-    assert.match(lines[1] ?? "", /^1,"box 0","Lanaz .*"Yes".*"Valid".*"\d{4}-\d\d-\d\dT[\d:.]+Z","",,$/);
+    assert.match(lines[1] ?? "", /^1,"box 0","Lanaz .*"Yes".*"Valid".*"\d{4}-\d\d-\d\dT[\d:.]+Z","",,,$/);
     assert(lines[2]?.startsWith(`2,"box 1","'=${word}`), lines[2]);
     assert.match(lines[0] ?? "", /"Eligible","Serious findings \(90 days; containers: 30\)"/);
     assert.match(lines[1] ?? "", /"Yes",0,/);
