@@ -12,6 +12,8 @@ pub const ALREADY_SIGNED: &str = "already-signed";
 /// Under four-eyes approval, the person who initialled the agreement (gave the first approval)
 /// cannot also sign it.
 pub const SAME_PERSON: &str = "same-person";
+/// The signature does not quote the digest of the agreement's annex.
+pub const ANNEX_NOT_QUOTED: &str = "annex-not-quoted";
 /// The member has not signed the agreement.
 pub const NOT_SIGNED: &str = "not-signed";
 /// The member has already suspended the agreement.

@@ -6,7 +6,7 @@ use precinto_contract::Key;
 use precinto_protocol::{
     agreements::{
         AGREEMENT, COPIES, DESTROYED, EraseCopies, HISTORY, INITIALS, READING, REPLACED,
-        REPLACED_DESTROYED, RecordRef,
+        REPLACED_DESTROYED, RecordRef, annex::ANNEX,
     },
     identity::NodeId,
 };
@@ -18,6 +18,15 @@ pub(crate) fn agreements() -> Key {
 
 pub(crate) fn agreement(id: &str) -> Key {
     agreements().with(id)
+}
+
+/// Prefix of all annexes.
+pub(crate) fn annexes() -> Key {
+    Key::new(ANNEX)
+}
+
+pub(crate) fn annex(id: &str) -> Key {
+    annexes().with(id)
 }
 
 /// The record log of an agreement.

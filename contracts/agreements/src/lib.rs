@@ -25,12 +25,12 @@
 //!
 //! Methods: `propose`, `sign`, `suspend`, `resume`, `leave`, `destroyed`, `erase-replaced`,
 //! `destroyed-replaced`, `erase-copies`, `reading`. Queries: `agreement`, `history`, `list`,
-//! `destructions`. Arguments and results are defined in [`precinto_protocol::agreements`],
-//! rejection codes in [`code`].
+//! `annexes`, `destructions`. Arguments and results are defined in
+//! [`precinto_protocol::agreements`], rejection codes in [`code`].
 //!
 //! # Invariants
 //! * A member changes only its own status. The transaction's author determines the member.
-//! * No member is bound by terms that it has not signed.
+//! * No member is bound by terms that it has not signed, or by an annex that it has not quoted.
 //! * Nothing is deleted.
 //! * A node notarizes at most one access report (`reading`) for a period, and can never replace it.
 //!
@@ -41,6 +41,7 @@
 
 extern crate alloc;
 
+mod annex;
 pub mod code;
 mod destruction;
 mod erasure;
@@ -50,11 +51,13 @@ mod methods;
 mod queries;
 mod reading;
 
+pub use annex::{MAX_CLAUSE_BYTES, MAX_CLAUSES};
 pub use fields::{MAX_PARTIES, MAX_TERMS_BYTES, MAX_WITHHELD};
 
 use alloc::vec::Vec;
 
 use precinto_contract::{Contract, Host, Rejection, Result};
+use precinto_protocol::agreements::annex::Annex;
 
 /// The contract.
 pub struct Agreements;
@@ -81,6 +84,7 @@ impl Contract for Agreements {
             "agreement" => queries::agreement(host, args),
             "history" => queries::history(host, args),
             "list" => queries::list(host, args),
+            Annex::QUERY => annex::list(host, args),
             "destructions" => destruction::list(host, args),
             other => Err(Rejection::unknown_method(other)),
         }

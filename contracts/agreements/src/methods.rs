@@ -10,14 +10,21 @@ use precinto_contract::{
 };
 use precinto_protocol::{
     aeo::{Person, pending::PENDING_FOR_MS},
-    agreements::{Agreement, Change, Party, Propose},
+    agreements::{
+        Agreement, Change, Party, Propose,
+        annex::{ProposeWithAnnex, SignWithAnnex},
+    },
+    cbor,
 };
 
-use crate::{code, fields, keys};
+use crate::{annex, code, fields, keys};
 
 /// `propose`: proposes an agreement, and signs or initials it for the author's member.
 pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let Propose { id, parties, terms } = decode_args(args)?;
+    let (Propose { id, parties, terms }, clauses) = match cbor::decode(args) {
+        Ok(ProposeWithAnnex { proposal, clauses }) => (proposal, Some(clauses)),
+        Err(_) => (decode_args(args)?, None),
+    };
     let context = host.context();
     fields::check_id("id", &id)?;
     fields::check_parties(&parties)?;
@@ -37,6 +44,7 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             ));
         }
     }
+    clauses.map_or(Ok(()), |it| annex::store(host, &id, it))?;
     let parties = parties.into_iter().map(Party::new).collect();
     let mut agreement = Agreement { id, terms, parties };
     sign_or_initial(host, &mut agreement)?;
@@ -46,7 +54,12 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `sign`: signs an agreement for the author's member. If the terms require four-eyes approval, the
 /// member is bound only after a second person has signed.
 pub(crate) fn sign(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let mut agreement = load_for_change(host, args)?;
+    let (change, quoted) = match cbor::decode(args) {
+        Ok(SignWithAnnex { change, annex }) => (change, Some(annex)),
+        Err(_) => (decode_args(args)?, None),
+    };
+    let mut agreement = load_for_change(host, change)?;
+    annex::check_quoted(host, &agreement.id, quoted)?;
     let event = sign_or_initial(host, &mut agreement)?;
     write(host, event, &agreement)
 }
@@ -128,16 +141,15 @@ fn change_own_status(
     args: &[u8],
     change: impl FnOnce(&mut Party, u64) -> Result<()>,
 ) -> Result<Vec<u8>> {
-    let mut agreement = load_for_change(host, args)?;
+    let mut agreement = load_for_change(host, decode_args(args)?)?;
     let context = host.context();
     change(party_mut(&mut agreement, &author(&context)?.member)?, context.time_ms)?;
     write(host, event, &agreement)
 }
 
-/// Loads the agreement specified in `args`. Rejects the call if the agreement has expired or the
+/// Loads the agreement that a call changes. Rejects the call if the agreement has expired or the
 /// author's member has left it.
-fn load_for_change(host: &dyn Host, args: &[u8]) -> Result<Agreement> {
-    let Change { id } = decode_args(args)?;
+fn load_for_change(host: &dyn Host, Change { id }: Change) -> Result<Agreement> {
     let context = host.context();
     let mut agreement = load_agreement(host, &id)?;
     let has_expired =

@@ -9,6 +9,7 @@
 //! # State
 //! The keys and their values:
 //! * ([`AGREEMENT`], id): the current state of the [`Agreement`].
+//! * (`x`, id): the agreement's annex, if it has one.
 //! * ([`HISTORY`], id): record log of the agreement's states, one entry per change.
 //! * ([`INITIALS`], id, member): the [`Person`](crate::aeo::Person) who last initialled the
 //!   agreement, that is, gave the first of the two signatures of four-eyes approval.
@@ -22,6 +23,8 @@
 //! * ([`READING`], member, node): record log of [`Reading`]s (the root hashes of access reports),
 //!   one entry per period.
 
+#[doc(hidden)]
+pub mod annex;
 pub mod copy;
 pub mod destruction;
 pub mod erasure;

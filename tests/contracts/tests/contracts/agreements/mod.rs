@@ -1,5 +1,6 @@
 //! The lifecycle of agreements. Each test runs natively and on the built module.
 
+mod annex;
 mod fields;
 
 use agreements::{Agreements, MAX_PARTIES, code};
