@@ -1,5 +1,5 @@
-//! The firms and containers that a member's officers want stopped. They leave the member's nodes
-//! only in backups.
+//! The firms, containers, vehicles and vessels that a member's officers want stopped. They leave
+//! the member's nodes only in backups.
 //!
 //! Each lookout is one entry of the member store, under a random id. No id is written twice, so a
 //! sibling cannot bring back a lookout that has ended. The target and the reason are encrypted with
@@ -14,10 +14,10 @@ use precinto_ports::{NodeError, NodePort, RecordsPort, codes};
 use precinto_protocol::{
     aeo::{DAY_MS, Scheme},
     hash::Hash,
-    records::{ConsignmentScheme, RecordId},
+    records::RecordId,
 };
-use precinto_records::firm::canonical;
-use precinto_register::{ConsignmentKey, LookoutTargets, Mention, Suspects};
+use precinto_records::{MatchKey, MatchKind, firm::canonical};
+use precinto_register::{LookoutTargets, Mention, Suspects};
 use precinto_wire::lookouts::{Lookout, LookoutChange, MatchedLookout};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -51,6 +51,8 @@ struct Stored {
 struct Note {
     scheme: String,
     identifier: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    country: Option<String>,
     reason: String,
 }
 
@@ -58,13 +60,13 @@ struct Note {
 pub enum Target {
     /// A firm's normalized identifier. The lookout covers all identifiers of that firm.
     Firm(Scheme, String),
-    /// A container's normalized number.
-    Container(String),
+    /// A container, a plate or a vessel. The key's qualifier is the country of a plate.
+    Key(MatchKey),
 }
 
 /// A lookout to set.
 pub struct NewLookout {
-    /// The firm or the container.
+    /// The subject.
     pub target: Target,
     /// The reason.
     pub reason: String,
@@ -85,7 +87,7 @@ pub struct ActiveLookouts {
     pub(crate) targets: Arc<LookoutTargets>,
     /// The positions in `all`, by target.
     by_firm: BTreeMap<Hash, Vec<usize>>,
-    by_consignment: BTreeMap<ConsignmentKey, Vec<usize>>,
+    by_key: BTreeMap<MatchKey, Vec<usize>>,
     /// The state of the section from which the lookouts were read.
     values: Arc<Values>,
     /// The earliest end of a lookout.
@@ -93,15 +95,19 @@ pub struct ActiveLookouts {
 }
 
 impl ActiveLookouts {
-    /// Returns the lookouts on a consignment's firms and containers, the newest first.
+    /// Returns the lookouts on a consignment's firms and conveyances, the newest first.
     pub(crate) fn matching(&self, suspects: &Suspects) -> Vec<MatchedLookout> {
         let firms = suspects.firms.iter().flat_map(|(role, tags)| {
             tags.iter().filter_map(|tag| Some((role.as_str(), self.by_firm.get(tag)?)))
         });
-        let consignments = (suspects.consignments.iter())
-            .filter_map(|it| Some((it.scheme.name(), self.by_consignment.get(it)?)));
+        let conveyances = suspects.keys.iter().flat_map(|key| {
+            let equal_values =
+                self.by_key.range(key.bare()..).take_while(|(target, _)| target.value == key.value);
+            let targets = equal_values.filter(|(target, _)| target.matches(key));
+            targets.map(|(_, positions)| (key.kind.name(), positions))
+        });
         let mut parts = BTreeMap::<usize, BTreeSet<&str>>::new();
-        for (part, positions) in firms.chain(consignments) {
+        for (part, positions) in firms.chain(conveyances) {
             for position in positions {
                 parts.entry(*position).or_default().extend((!part.is_empty()).then_some(part));
             }
@@ -191,15 +197,16 @@ impl Lookouts {
             }
         }
         active.all.sort_by_key(|it| std::cmp::Reverse(it.set_ms));
-        for (position, Lookout { id, scheme, identifier, .. }) in active.all.iter().enumerate() {
-            let consignment =
-                scheme.parse().ok().and_then(|it| ConsignmentKey::read(it, identifier));
-            match (scheme.parse::<Scheme>(), consignment) {
+        for (position, lookout) in active.all.iter().enumerate() {
+            let Lookout { id, scheme, identifier, country, .. } = lookout;
+            let key = MatchKind::named(scheme)
+                .map(|kind| MatchKey::new(kind, identifier).qualified(country.as_deref()));
+            match (scheme.parse::<Scheme>(), key) {
                 (Ok(scheme), _) => {
                     let tag = self.node.lookup_tag(scheme, identifier);
                     active.by_firm.entry(tag).or_default().push(position);
                 }
-                (_, Some(key)) => active.by_consignment.entry(key).or_default().push(position),
+                (_, Some(key)) => active.by_key.entry(key).or_default().push(position),
                 // A later release can add kinds of targets. No declaration that this release reads
                 // has such a target.
                 _ => tracing::debug!(id, "a lookout has an unknown kind of target"),
@@ -207,7 +214,7 @@ impl Lookouts {
         }
         active.targets = Arc::new(LookoutTargets {
             firms: active.by_firm.keys().copied().collect(),
-            consignments: active.by_consignment.keys().cloned().collect(),
+            keys: active.by_key.keys().cloned().collect(),
         });
         active.first_end_ms = active.all.iter().map(|it| it.until_ms).min();
         Ok(ActiveLookouts { values, ..active })
@@ -219,10 +226,11 @@ impl Lookouts {
         let (Ok(note_id), Ok(note)) = (id.parse(), hex::decode(note)) else { return Ok(None) };
         let text = self.records.decrypt_note(note_id, note).await?;
         let note = text.and_then(|it| serde_json::from_str(&it).ok());
-        Ok(note.map(|Note { scheme, identifier, reason }| Lookout {
+        Ok(note.map(|Note { scheme, identifier, country, reason }| Lookout {
             id: id.into(),
             scheme,
             identifier,
+            country,
             reason,
             author,
             set_ms,
@@ -240,24 +248,27 @@ impl Lookouts {
         now_ms: u64,
         audit: impl FnOnce(&LookoutChange) -> Result<(), E>,
     ) -> Result<LookoutChange, E> {
-        let (scheme, identifier) = match target {
+        let (scheme, identifier, country) = match target {
             Target::Firm(scheme, identifier) => {
                 let (scheme, identifier) = canonical(scheme, &identifier);
-                (scheme.name().to_owned(), identifier)
+                (scheme.name().to_owned(), identifier, None)
             }
-            Target::Container(number) => (ConsignmentScheme::Container.name().to_owned(), number),
+            Target::Key(MatchKey { kind, value, qualifier, .. }) => {
+                (kind.name().to_owned(), value.into(), qualifier.map(String::from))
+            }
         };
         let _guard = self.set_lock.lock().await;
         let active = self.active(now_ms).await?;
         let replaced = active.all.iter().filter(|it| {
-            (&it.scheme, &it.identifier, &it.author) == (&scheme, &identifier, &author)
+            (&it.scheme, &it.identifier, &it.country, &it.author)
+                == (&scheme, &identifier, &country, &author)
         });
         let replaced_ends_ms = replaced.clone().map(|it| it.until_ms);
         let until_ms = until_ms
             .unwrap_or_else(|| replaced_ends_ms.fold(now_ms + DEFAULT_DURATION_MS, u64::max));
         let ended = replaced.map(|it| it.id.clone()).collect();
         let note_id = RecordId(random_bytes());
-        let note = Note { scheme, identifier, reason };
+        let note = Note { scheme, identifier, country, reason };
         let ciphertext = self.records.encrypt_note(note_id, json!(note).to_string()).await?;
         let set_ms = now_ms;
         let stored = json!(Stored {
@@ -266,10 +277,18 @@ impl Lookouts {
             set_ms,
             until_ms
         });
-        let Note { scheme, identifier, reason } = note;
+        let Note { scheme, identifier, country, reason } = note;
         let id = note_id.to_string();
-        let lookout =
-            Lookout { id: id.clone(), scheme, identifier, reason, author, set_ms, until_ms };
+        let lookout = Lookout {
+            id: id.clone(),
+            scheme,
+            identifier,
+            country,
+            reason,
+            author,
+            set_ms,
+            until_ms,
+        };
         let change = LookoutChange { lookout: Some(lookout), ended };
         self.store.change(SECTION, |values| {
             values.retain(|id, _| !change.ended.contains(id));

@@ -13,7 +13,7 @@ use std::{
 
 use precinto_ports::{NodeError, limits::INDEX_WAIT};
 use precinto_protocol::aeo::{self, SupplyChainRole, verdict::Inquiry};
-use precinto_records::Declaration;
+use precinto_records::{Declaration, MatchKey};
 use precinto_register::{CheckedEntry, Finding, FindingMatch, Shipment, Suspects, is_service_role};
 use precinto_wire::{
     findings::FindingGaps,
@@ -114,12 +114,12 @@ impl Screened<ScreenedDeclaration> {
 /// The screening of an entry of a list.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ScreenedEntry {
-    /// The number of findings; `None` if the entry identifies neither a firm nor a container.
+    /// The number of findings; `None` if the entry identifies nothing that a finding can name.
     pub finding_count: Option<usize>,
     /// The roles in which the findings name the firm.
     pub roles: BTreeSet<String>,
-    /// The number of the container that the entry names.
-    pub container: Option<String>,
+    /// The container, plate, vessel, seal or transport document that the entry names.
+    pub key: Option<MatchKey>,
     /// The lookouts.
     pub lookouts: Vec<Lookout>,
 }
@@ -203,14 +203,18 @@ impl Member {
             Suspects::of_entry(&texts[position], &entries[position], index.checker, index.party)
         };
         let mut counted = BTreeMap::new();
-        let summarize = |Matches { mut suspects, findings, lookouts }| {
-            let container = suspects.consignments.pop().map(|it| it.identifier);
-            let is_identified = container.is_some() || !suspects.firms.is_empty();
+        let summarize = |Matches { suspects, findings, lookouts }| {
+            let is_matched = |key: &MatchKey| {
+                findings.iter().any(|it| it.kinds.contains(&key.kind))
+                    || lookouts.iter().any(|it| it.lookout.scheme == key.kind.name())
+            };
+            let key = suspects.keys.into_iter().find(|it| !suspects.is_guess || is_matched(it));
+            let is_identified = key.is_some() || !suspects.firms.is_empty();
             counted.extend(findings.iter().map(|it| (it.finding.key.clone(), it.finding.clone())));
             ScreenedEntry {
                 finding_count: is_identified.then_some(findings.len()),
                 roles: findings.iter().flat_map(FindingMatch::found_roles).collect(),
-                container,
+                key,
                 lookouts: lookouts.into_iter().map(|it| it.lookout).collect(),
             }
         };

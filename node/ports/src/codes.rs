@@ -211,6 +211,10 @@ pub const NOT_NEWEST: &str = "not-newest";
 pub const NOTHING_REPLACED: &str = "nothing-replaced";
 /// An agreement with the owner of the records is still in force.
 pub const AGREEMENT_IN_FORCE: &str = "agreement-in-force";
+/// A signature does not quote the digest of the agreement's annex.
+pub const ANNEX_NOT_QUOTED: &str = "annex-not-quoted";
+/// An agreement's annex has a clause that this release does not know.
+pub const UNKNOWN_CLAUSE: &str = "unknown-clause";
 
 const fn info(
     code: &'static str,
@@ -367,6 +371,8 @@ const CONTRACTS: &[CodeInfo] = &[
     info(UNKNOWN_AGREEMENT, 404, "Unknown agreement", "List the agreements (`precinto agreement list`, GET /v1/agreements)."),
     info("agreement-exists", 409, "Agreement exists", "Choose another id; the terms of an agreement never change, but a new one can replace it."),
     info("already-signed", 409, "Signed already", "No action is needed."),
+    info(ANNEX_NOT_QUOTED, 409, "Annex not quoted", "Read the agreement with a client and a node of release 0.7 or newer. Then sign it with the digest in its field `annex`."),
+    info(UNKNOWN_CLAUSE, 409, "Unknown clause", "A newer release has proposed this agreement. Upgrade your node, read the agreement again, and sign it."),
     info("not-signed", 409, "Not signed", "Sign the agreement first."),
     info("agreement-ended", 409, "Agreement ended", "Propose a new agreement."),
     info(UNKNOWN_MRA, 404, "Unknown arrangement", "List the arrangements (`precinto aeo mra list`, GET /v1/aeo/mras)."),

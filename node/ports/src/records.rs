@@ -43,6 +43,14 @@ pub trait RecordsPort: Send + Sync + 'static {
         documents: Vec<Submission>,
     ) -> PortFuture<'_, Vec<CheckResult>>;
 
+    /// Returns the warning of each valid document whose schema a partner has not accepted.
+    /// [`RecordsPort::check`] returns the same warnings.
+    fn sharing_warnings(
+        &self,
+        record_type: RecordType,
+        documents: Vec<String>,
+    ) -> PortFuture<'_, Vec<Option<precinto_records::Problem>>>;
+
     /// Stores and notarizes documents on behalf of an officer. Returns one result per document, in
     /// order. A changed document with a known reference becomes a new version. With `strict`,
     /// nothing is filed if any is invalid.

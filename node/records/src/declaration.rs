@@ -28,7 +28,7 @@ const UNSCORED_LINE_FIELDS: [&str; 9] = [
     "taxes",
 ];
 
-/// A customs declaration (`schemas/declaration/1.json`), which may be invalid.
+/// A customs declaration (`schemas/declaration/2.json`), which may be invalid.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Declaration {
     /// The declaration as it was sent, with its invalid values; null if the text is not JSON.
@@ -58,6 +58,8 @@ impl Declaration {
         let steps = Vec::from_iter(pointer.split('/').skip(1));
         match steps[..] {
             ["identifiers" | "procedure" | "payment", ..] => true,
+            ["vehicles" | "vessels" | "seal_numbers", ..] => true,
+            ["transport_documents" | "named_operators", ..] => true,
             ["route", "via" | "destination", ..] => true,
             ["lines", _, field, ..] => UNSCORED_LINE_FIELDS.contains(&field),
             ["operators", index, "value"] => {

@@ -32,6 +32,7 @@
 mod checker;
 mod codes;
 mod completion;
+mod conveyances;
 mod decimal;
 mod declaration;
 mod facts;
@@ -39,6 +40,7 @@ pub mod firm;
 mod history;
 mod json_node;
 mod lists;
+mod match_key;
 mod nearest;
 mod notarized;
 mod parsing;
@@ -46,7 +48,9 @@ mod problem;
 mod rules;
 mod schema;
 mod seized;
+pub mod sharing;
 mod shown;
+pub mod spelling;
 mod tables;
 mod terms;
 mod time;
@@ -54,10 +58,12 @@ mod violation;
 
 pub use checker::{Checker, Record};
 pub use completion::{complete_control_result, with_normalized_number, with_rounded_score};
+pub use conveyances::conveyance_keys;
 pub use declaration::Declaration;
 pub use facts::{finding, prompted_by};
 pub use history::{Change, Delay, changes};
 pub use lists::{Code, CodeList};
+pub use match_key::{MatchKey, MatchKind};
 pub use nearest::nearest;
 pub use notarized::{
     FILEABLE_TYPES, Facts, NOTARIZED_TYPES, VersionHeader, contract, decode_version, encode_version,
@@ -74,7 +80,7 @@ pub use terms::{
 pub use time::parse as parse_time;
 
 /// The schema of the documents that [`Declaration::read`] accepts.
-pub const DECLARATION_SCHEMA: &str = include_str!("../../../schemas/declaration/1.json");
+pub const DECLARATION_SCHEMA: &str = include_str!("../../../schemas/declaration/2.json");
 
 /// Maximum size of a record's text, in bytes. It is enough for thousands of annotations. Attached
 /// files are stored outside the record.

@@ -94,6 +94,8 @@ faults! {
     Contradiction = "contradiction";
     /// The node lacks the file of the published table that validates this code.
     TableMissing = "table-missing";
+    /// Only a warning: a partner's agreements do not accept the record's schema.
+    SchemaNotAccepted = "schema-not-accepted";
 }
 
 /// The errors found so far, by JSON pointer.

@@ -52,9 +52,11 @@ impl Schema {
         schema!(Aeo, "aeo", 2, "exporter"),
         schema!(ControlResult, "control-result", 1, "cocaine-in-reefer"),
         schema!(ControlResult, "control-result", 2, "cocaine-in-reefer"),
+        schema!(ControlResult, "control-result", 3, "cocaine-in-reefer"),
         schema!(ReferenceData, "reference-data", 1, "drugs-in-bananas"),
         schema!(ReferenceData, "reference-data", 2, "drugs-in-bananas"),
         schema!(ReferenceData, "reference-data", 3, "drugs-in-bananas"),
+        schema!(ReferenceData, "reference-data", 4, "drugs-in-bananas"),
         schema!(ReferenceTable, "reference-table", 1, "hs-2022"),
         schema!(Document, "document", 1, "certificate-of-origin"),
         schema!(Model, "model", 1, "pooled"),
@@ -74,16 +76,14 @@ impl Schema {
         newest.expect("the requested record type has a schema")
     }
 
-    /// Returns whether the control result schema with this hash allows photos. Every version but
-    /// the first does.
-    pub fn allows_photos(hash: Hash) -> bool {
-        let first = Schema::ALL.iter().find(|it| it.record_type == RecordType::ControlResult);
-        first.is_some_and(|it| it.hash() != hash)
-    }
-
     /// Returns the schema's name in contract manifests, such as `control-result/1`.
     pub fn name(&self) -> String {
         format!("{}/{}", self.record_type, self.version)
+    }
+
+    /// Looks up a schema by its [name](Schema::name).
+    pub fn find_by_name(name: &str) -> Option<&'static Schema> {
+        Schema::ALL.iter().find(|schema| schema.name() == name)
     }
 
     /// Looks up a schema by its hash, which is how the ledger refers to it. Returns `None` for an

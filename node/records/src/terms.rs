@@ -6,7 +6,7 @@
 //!
 //! 1. Add a method to [`Terms`], and call it from [`Record::terms`].
 //! 2. Add a vault format with a reindex pass for the stored records
-//!    (`node/exchange/src/vault/{format,reindex}.rs`).
+//!    (`node/exchange/src/vault/{format,reindex}.rs`). A term from a new field needs no pass.
 //! 3. Return that format from [`Terms::min_index_format`], so that a node refuses such queries
 //!    until the pass is complete. Name the term in that refusal
 //!    (`node/server/src/node/services/records/finding.rs`).
@@ -26,7 +26,10 @@ use precinto_protocol::{
 };
 use serde_json::Value;
 
-use crate::{Record, RecordType, facts::finding, json_node::JsonNode, tables::CATEGORIES};
+use crate::{
+    MatchKey, Record, RecordType, conveyance_keys, facts::finding, json_node::JsonNode,
+    tables::CATEGORIES,
+};
 
 /// Fields whose text is indexed word by word.
 const TEXT_FIELDS: [&str; 15] = [
@@ -120,6 +123,11 @@ impl Terms {
     /// Adds a normalized identifier of the consignment.
     pub fn add_identifier(&mut self, scheme: ConsignmentScheme, identifier: &str) {
         self.add(scheme.name(), identifier);
+    }
+
+    /// Adds a value such as a plate, without its details such as the country.
+    pub fn add_key(&mut self, key: &MatchKey) {
+        self.add(key.kind.name(), &key.value);
     }
 
     /// Adds a normalized identifier of an operator. Equivalent identifiers of a firm map to the
@@ -374,6 +382,7 @@ impl Record {
         for (scheme, identifier) in self.identifiers() {
             terms.add_identifier(scheme, &identifier);
         }
+        conveyance_keys(self.value()).iter().for_each(|it| terms.add_key(it));
         for (scheme, identifier) in
             self.operator_identifiers().into_iter().chain(self.controlled_operators())
         {

@@ -15,13 +15,13 @@ use precinto_protocol::{
     identity::MemberId,
     proof::Removals,
 };
+use precinto_records::spelling::is_longer_than;
 
 use crate::{
     CheckedEntry, Entry, Flaw, Grade, Match, NameIndex, NameQuery, OperatorDetails, Part, Readings,
     Register,
     checked::MAX_OTHER_AUTHORIZATIONS,
     entry::{Country, has_digit, split_last, take_codes},
-    names::is_longer_than,
     register::is_successor_of,
 };
 

@@ -29,7 +29,7 @@ pub use self::{
     links::{FindingLinks, LinkedFinding, LookoutTargets, NamedAuthorization},
     matching::{FindingMatch, Suspects},
     notices::{Audience, Concern, Holder, Measure, Notice, ResultChange},
-    shipment::{ConsignmentKey, Shipment, is_service_role},
+    shipment::{Shipment, is_service_role},
 };
 use crate::{Journal, fingerprint};
 

@@ -52,8 +52,8 @@ pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
 pub use extensions::{ExtendedWithholdings, Extensions, LinkedTags, without_repetitions};
 pub use findings::{
-    ALERT_PURPOSES, Absence, Audience, Concern, ConsignmentKey, Finding, FindingKey, FindingLinks,
-    FindingMatch, Findings, Holder, LinkedFinding, LookoutTargets, Measure, NOTIFICATION_PERIOD_MS,
+    ALERT_PURPOSES, Absence, Audience, Concern, Finding, FindingKey, FindingLinks, FindingMatch,
+    Findings, Holder, LinkedFinding, LookoutTargets, Measure, NOTIFICATION_PERIOD_MS,
     NamedAuthorization, Notice, ResultChange, Revision, Shipment, Suspects, is_service_role,
 };
 pub use firm::Firm;

@@ -39,6 +39,12 @@ pub struct Agreement {
     pub among_all: Option<String>,
     /// Whether a purpose permits flags; absent unless the agreement shares control results.
     pub permits_flags: Option<bool>,
+    /// The digest of the annex, if the agreement has one.
+    pub annex: Option<String>,
+    /// The clauses of the annex that the node does not know.
+    pub unknown_clauses: Vec<String>,
+    /// The fields that are withheld although the terms do not list them, by record type.
+    pub also_withheld: std::collections::BTreeMap<String, Vec<String>>,
     /// The differences from the agreement that this one replaces.
     pub changes: Option<Vec<TermChange>>,
 }
@@ -49,6 +55,8 @@ pub struct Agreement {
 pub struct Terms {
     /// One entry for each shared record type.
     pub shares: Vec<Share>,
+    /// The schemas that the annex accepts.
+    pub schemas: Vec<String>,
 }
 
 /// The terms for one record type.
@@ -73,6 +81,8 @@ pub struct Grants {
 pub struct Grant {
     /// The terms that apply.
     pub share: Option<Share>,
+    /// The fields that are withheld although `share` does not list them.
+    pub also_withheld: Vec<String>,
 }
 
 /// A page of the audit trail. The type parameter `Gap` stands for the API's `Gap` type.

@@ -36,6 +36,17 @@ pub struct CheckAnswer {
     pub as_of: AsKnown,
 }
 
+/// The reading of an entry that names neither a firm nor a container.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct Conveyance {
+    /// `plate`, `vessel`, `seal` or `transport-document`.
+    #[schema(example = "plate")]
+    pub kind: String,
+    /// The value, in upper case and without separators.
+    #[schema(example = "SBA1234")]
+    pub value: String,
+}
+
 /// The result for one entry.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -46,9 +57,9 @@ pub struct CheckRow {
     /// The result of the check.
     #[serde(flatten)]
     pub result: CheckedAnswer,
-    /// With `findings=true`: the number of serious findings, by this member or its partners, that
-    /// name the firm in any role in the last 90 days, or the container in the last 30 days. Present
-    /// only if the entry is a container's number, or identifies a single firm: by an identifier, an
+    /// With `findings=true`: the number of this member's and its partners' serious findings that
+    /// name the entry, in any role and within the windows of screening. Present only with
+    /// `container` or `conveyance`, or if the entry identifies a single firm: by an identifier, an
     /// authorization number, a legal name or a confirmed spelling. Each counted finding is reported
     /// to its owner as a read.
     pub findings: Option<usize>,
@@ -58,7 +69,9 @@ pub struct CheckRow {
     pub finding_roles: Vec<String>,
     /// With `findings=true`: the container that the entry names, with its correct check digit.
     pub container: Option<String>,
-    /// With `findings=true`: this member's lookouts on the firm or the container.
+    /// With `findings=true`: the plate, vessel, seal or transport document that the entry names.
+    pub conveyance: Option<Conveyance>,
+    /// With `findings=true`: this member's lookouts on the entry.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub lookouts: Vec<Lookout>,

@@ -44,7 +44,8 @@ pub struct MatchedFinding {
     #[serde(flatten)]
     pub result: FindingAnswer,
     /// The parts of the declaration that the result has too: the role of each such firm, such as
-    /// `exporter`, and any of `container`, `ucr`, `mrn`, `parcel` and `subheading`.
+    /// `exporter`, and any of `container`, `ucr`, `mrn`, `parcel`, `plate`, `vessel`, `seal`,
+    /// `transport-document`, `name` and `subheading`.
     pub matched: Vec<String>,
     /// The two roles of each firm that the declaration and the result have in common.
     #[serde(default)]
@@ -133,7 +134,7 @@ pub struct ResultNotice {
     /// country. `own-aeo`: the result names one of this member's AEOs. `watched`: it names a
     /// watched firm. `answer`: one of this member's results prompted the control. `measure`: this
     /// member has suspended a firm that the replaced finding named, or withheld its benefits.
-    /// `lookout`: this member keeps a lookout on a firm or a container of the result.
+    /// `lookout`: this member keeps a lookout on something that the result names.
     pub concerns: Vec<String>,
     /// The account that handled an earlier version of the result for the whole unit.
     pub handled_by: Option<String>,

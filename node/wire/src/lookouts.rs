@@ -1,19 +1,24 @@
-//! The firms and containers that a member wants stopped: `/v1/lookouts`.
+//! The firms, containers, vehicles and vessels that a member wants stopped: `/v1/lookouts`.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// A firm or a container that the member wants stopped. Only the member's own nodes store it.
+/// A firm, a container, a vehicle or a vessel that the member wants stopped. Only the member's own
+/// nodes store it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Lookout {
     /// Id of the lookout.
     pub id: String,
-    /// `container`, or the scheme of a firm's identifier.
+    /// `container`, `plate`, `vessel`, or the scheme of a firm's identifier.
     #[schema(example = "container")]
     pub scheme: String,
-    /// The container's number, or the identifier of the firm's head office.
+    /// The number or the vessel's name, in upper case and without separators. For a firm, the
+    /// identifier of its head office.
     #[schema(example = "CSQU3054383")]
     pub identifier: String,
+    /// The country of a plate; absent if the lookout covers the plate in every country.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub country: Option<String>,
     /// The reason, for the officer who stops the consignment.
     pub reason: String,
     /// The account that set the lookout.
@@ -41,12 +46,17 @@ pub struct LookoutsAnswer {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LookoutForm {
-    /// `container`, or the scheme of a firm's identifier. Required to set a lookout.
+    /// `container`, `plate`, `vessel`, or the scheme of a firm's identifier. Required to set a
+    /// lookout.
     #[schema(example = "container")]
     pub scheme: Option<String>,
-    /// The container's number or the firm's identifier. Required to set a lookout.
+    /// The container's number, the plate, the vessel's IMO number or name, or the firm's
+    /// identifier. Required to set a lookout.
     #[schema(example = "CSQU3054383")]
     pub identifier: Option<String>,
+    /// For a plate: its country, as a code or a name. Without it, the lookout covers the plate in
+    /// every country.
+    pub country: Option<String>,
     /// The reason: up to 200 characters. Required to set a lookout.
     pub reason: Option<String>,
     /// The end, at most 366 days ahead: a date (its last millisecond in UTC) or an RFC 3339 time.
@@ -73,6 +83,7 @@ pub struct MatchedLookout {
     /// The lookout.
     #[serde(flatten)]
     pub lookout: Lookout,
-    /// `container`, or the roles that the firm has in the declaration. Empty for a firm in a list.
+    /// `container`, `plate`, `vessel`, or the roles that the firm has in the declaration. Empty for
+    /// a firm in a list.
     pub matched: Vec<String>,
 }

@@ -11,10 +11,10 @@ use precinto_wire::{
 use super::{results::finding_answer, rows::RowBuilder};
 
 fn matched_finding(found: FindingMatch) -> MatchedFinding {
-    let FindingMatch { finding, roles, schemes, has_same_goods } = found;
+    let FindingMatch { finding, roles, kinds, has_same_goods, .. } = found;
     let declared_roles = roles.iter().map(|(declared, _)| declared.as_str());
     let parts = declared_roles
-        .chain(schemes.iter().map(|it| it.name()))
+        .chain(kinds.iter().map(|it| it.name()))
         .chain(has_same_goods.then_some("subheading"));
     let mut matched = Vec::from_iter(parts.map(str::to_owned));
     matched.sort_unstable();

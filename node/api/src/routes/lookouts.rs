@@ -1,13 +1,14 @@
-//! The firms and containers that the member wants stopped.
+//! The firms, containers, vehicles and vessels that the member wants stopped.
 
 use axum::{Json, extract::State, http::request::Parts};
+use precinto_import::country;
 use precinto_member::{
     audit::{Act, Kind},
     clock::now_ms,
     lookouts::{NewLookout, Target},
 };
 use precinto_protocol::{aeo::DAY_MS, identity::Role, records::ConsignmentScheme};
-use precinto_records::{RecordType, first_invisible};
+use precinto_records::{MatchKey, MatchKind, RecordType, first_invisible};
 use precinto_wire::lookouts::{LookoutChange, LookoutForm, LookoutsAnswer};
 use serde_json::json;
 
@@ -50,12 +51,12 @@ pub(crate) async fn list(
     Ok(Json(LookoutsAnswer { lookouts: active.all.clone(), unreadable: active.unreadable.clone() }))
 }
 
-/// Sets a lookout on a firm or a container, or ends one.
+/// Sets a lookout on a firm, a container, a plate or a vessel, or ends one.
 ///
-/// Screening flags every declaration that names the container, or the firm in any role. A lookout
-/// replaces the caller's earlier lookout on the same target. A channel has up to 10,000 lookouts,
-/// and no partner sees them. Requires the role `officer` or `supervisor`. The audit trail records
-/// only the ids.
+/// Screening flags every declaration that names the target, and a firm counts in any role. A
+/// lookout replaces the caller's earlier lookout on the same target. A channel has up to 10,000
+/// lookouts, and no partner sees them. Requires the role `officer` or `supervisor`. The audit trail
+/// records only the ids.
 #[utoipa::path(
     post, path = "/v1/lookouts", operation_id = "set_lookout", tag = "analytics", request_body = LookoutForm,
     responses((status = 200, description = "The change", body = LookoutChange)),
@@ -77,7 +78,10 @@ pub(crate) async fn set(
         let lookout = read_lookout(&state, &caller, &form, now_ms)?;
         return state.member.lookouts.set(lookout, now_ms, audit).await.map(Json);
     };
-    if [&form.scheme, &form.identifier, &form.reason, &form.until].iter().any(|it| it.is_some()) {
+    if [&form.scheme, &form.identifier, &form.country, &form.reason, &form.until]
+        .iter()
+        .any(|it| it.is_some())
+    {
         return Err(ApiError::field("end", "cannot be combined with another field"));
     }
     let change = state.member.lookouts.end(check_text_length("end", id)?, audit)?;
@@ -104,16 +108,7 @@ fn read_lookout(
     };
     let scheme = required("scheme", &form.scheme)?;
     let identifier = required("identifier", &form.identifier)?;
-    let container = ConsignmentScheme::Container;
-    // Unlike a declaration, a lookout needs the right check digit. A wrong one may mean that the
-    // officer has mistyped another character, and the lookout would then miss its container.
-    let target = if scheme.eq_ignore_ascii_case(container.name()) {
-        let number = container.normalize(check_text_length("identifier", &identifier)?);
-        Target::Container(number.map_err(FieldError::identifier)?)
-    } else {
-        let operator = parse_operator(&*state.node, &scheme, &identifier)?;
-        Target::Firm(operator.scheme, operator.identifier)
-    };
+    let target = read_target(state, &scheme, &identifier, form.country.as_deref())?;
     let reason = required("reason", &form.reason)?;
     if reason.chars().count() > MAX_REASON_CHARS {
         let rule = format!("must have at most {MAX_REASON_CHARS} characters");
@@ -131,4 +126,44 @@ fn read_lookout(
         return Err(ApiError::field("until", format!("must be at most {MAX_DAYS} days ahead")));
     }
     Ok(NewLookout { target, reason, author: caller.name().into(), until_ms })
+}
+
+fn read_target(
+    state: &AppState,
+    scheme: &str,
+    identifier: &str,
+    plate_country: Option<&str>,
+) -> Result<Target, ApiError> {
+    let kind = MatchKind::named(scheme);
+    let read_country = |text: &str| match kind {
+        Some(MatchKind::Plate) => country(text.trim()).ok_or("must be a country's code or name"),
+        _ => Err("applies only to a plate"),
+    };
+    let plate_country = plate_country.map(read_country).transpose();
+    let plate_country = plate_country.map_err(|rule| ApiError::field("country", rule))?;
+    let text = check_text_length("identifier", identifier)?;
+    // Unlike a declaration, a lookout needs the right check digit. A wrong one may mean that the
+    // officer has mistyped another character, and the lookout would then miss its target.
+    Ok(match kind {
+        Some(MatchKind::CONTAINER) => {
+            let number = ConsignmentScheme::Container.normalize(text);
+            Target::Key(MatchKey::new(
+                MatchKind::CONTAINER,
+                &number.map_err(FieldError::identifier)?,
+            ))
+        }
+        Some(kind @ (MatchKind::Plate | MatchKind::Vessel)) => {
+            let key =
+                MatchKey::parse(kind, text).map_err(|it| ApiError::field("identifier", it))?;
+            Target::Key(key.qualified(plate_country))
+        }
+        Some(_) => {
+            let rule = "must be container, plate, vessel, or the scheme of a firm's identifier";
+            return Err(ApiError::field("scheme", rule));
+        }
+        None => {
+            let operator = parse_operator(&*state.node, scheme, identifier)?;
+            Target::Firm(operator.scheme, operator.identifier)
+        }
+    })
 }

@@ -9,7 +9,6 @@
 //! * `account_routes` are all others that need a token.
 
 mod aeo;
-mod agreement_changes;
 mod agreements;
 mod analytics;
 mod audit;

@@ -18,7 +18,7 @@ use precinto_protocol::{
     records::{ConsignmentScheme, RecordId},
     transaction::TransactionId,
 };
-use precinto_records::{NOTARIZED_TYPES, RecordType, Terms};
+use precinto_records::{MatchKey, MatchKind, NOTARIZED_TYPES, RecordType, Terms};
 use precinto_register::Readings;
 use precinto_wire::{
     authorizations::IdentifierAnswer, checks::FlawAnswer, withholdings::WithholdingAnswer,
@@ -146,10 +146,11 @@ struct RecordHit {
 /// The text may be: the beginnings of words in an operator's name (accents, case and the spelling
 /// of a legal form are ignored), or a part of a Chinese, Japanese, Korean, Thai or Arabic word; an
 /// operator's identifier, with or without its scheme, register or country; an authorization number;
-/// a consignment's identifier; the reference of a control result or scan; the id of a record or
-/// transaction; the digest of a document; or a block height. An operator's identifier also finds
-/// the control results that name it. Names and records are returned only to roles that may read
-/// them, and these reads are reported to the records' owners.
+/// a consignment's identifier; a plate, a vessel, a seal, a transport document or a named firm of a
+/// control result or scan; the reference of such a record; the id of a record or transaction; the
+/// digest of a document; or a block height. An operator's identifier also finds the control results
+/// that name it. Names and records are returned only to roles that may read them, and these reads
+/// are reported to the records' owners.
 #[utoipa::path(
     get, path = "/v1/search", operation_id = "search", tag = "search", params(SearchParams),
     responses((status = 200, description = "The matches", body = SearchAnswer)),
@@ -480,6 +481,12 @@ fn record_terms(text: &str, operators: &[(Scheme, String)]) -> Vec<Terms> {
             if let Ok(identifier) = scheme.normalize(&unpunctuated(text)) {
                 alternatives.push_mut(Terms::default()).add_identifier(*scheme, &identifier);
             }
+        }
+    }
+    let readings = MatchKind::PRIVATE.map(|kind| (kind, text));
+    for (kind, value) in readings.into_iter().chain(MatchKind::split_private(text)) {
+        if let Ok(key) = MatchKey::parse(kind, value) {
+            alternatives.push_mut(Terms::default()).add_key(&key);
         }
     }
     if !operators.is_empty() {

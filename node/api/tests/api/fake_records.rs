@@ -142,6 +142,15 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(checked) })
     }
 
+    fn sharing_warnings(
+        &self,
+        _: RecordType,
+        documents: Vec<String>,
+    ) -> PortFuture<'_, Vec<Option<precinto_records::Problem>>> {
+        // The fake's member has no agreements.
+        Box::pin(async move { Ok(vec![None; documents.len()]) })
+    }
+
     fn file(
         &self,
         _: OnBehalf,

@@ -95,6 +95,11 @@ pub struct Propose {
     /// them
     #[arg(long)]
     photos: bool,
+    /// Also share the fields that this schema adds: control-result/3 or reference-data/4, for
+    /// vehicles, vessels, seal numbers, transport documents and named firms; may be repeated. Every
+    /// party needs release 0.7 or newer to sign
+    #[arg(long = "schema", value_name = "NAME")]
+    schemas: Vec<String>,
     /// Share only control results for goods in this HS chapter; may be repeated
     #[arg(long = "chapter", value_name = "NUMBER")]
     chapters: Vec<u8>,
@@ -142,7 +147,7 @@ pub async fn run(command: AgreementCommand, target: &Target, json: bool) -> anyh
     let client = target.client()?;
     let (id, change) = match command {
         AgreementCommand::Propose(propose) => return propose.run(&client, json).await,
-        AgreementCommand::Sign { id } => (id, "sign"),
+        AgreementCommand::Sign { id } => return sign(&client, &id, json).await,
         AgreementCommand::Suspend { id } => (id, "suspend"),
         AgreementCommand::Resume { id } => (id, "resume"),
         AgreementCommand::Leave { id } => (id, "leave"),
@@ -158,6 +163,25 @@ pub async fn run(command: AgreementCommand, target: &Target, json: bool) -> anyh
     report_change(&client, &id, &outcome, json).await
 }
 
+/// Returns the query parameters that wait for a transaction's outcome.
+fn wait_parameters() -> Vec<(&'static str, String)> {
+    vec![("wait", "committed".into()), ("timeout_ms", TRANSACTION_TIMEOUT.as_millis().to_string())]
+}
+
+/// Signs an agreement together with its annex, if it has one.
+async fn sign(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
+    // Read the newest state, because the partner may have proposed the agreement a moment ago. If
+    // the read fails, the response to the signature reports the cause.
+    let newest = [("consistency", "linearizable")];
+    let path = ["v1", "agreements", id];
+    let agreement = client.call::<(), additions::Agreement>(Request::Get, &path, &newest).await;
+    let mut query = wait_parameters();
+    query.extend(agreement.ok().and_then(|it| it.annex).map(|it| ("annex", it)));
+    let path = ["v1", "agreements", id, "sign"];
+    let outcome = client.call(Request::Signed(&()), &path, &query).keep_json().await?;
+    report_change(client, id, &outcome, json).await
+}
+
 impl Propose {
     async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         self.check_filters()?;
@@ -166,18 +190,19 @@ impl Propose {
         }
         let id = self.id.clone();
         let shares_photos = self.photos;
-        // Add `photos` directly to the JSON, because a new field in the Rust client's type would be
-        // a breaking change.
+        let schemas = self.schemas.clone();
+        // Add `photos` and `schemas` directly to the JSON, because a new field in the Rust client's
+        // type would be a breaking change.
         let mut body = serde_json::to_value(self.into_agreement())?;
+        if !schemas.is_empty() {
+            body["terms"]["schemas"] = schemas.into();
+        }
         for share in body["terms"]["shares"].as_array_mut().into_iter().flatten() {
             if shares_photos && share["type"] == RecordType::ControlResult.name() {
                 share["photos"] = true.into();
             }
         }
-        let wait = [
-            ("wait", "committed".to_owned()),
-            ("timeout_ms", TRANSACTION_TIMEOUT.as_millis().to_string()),
-        ];
+        let wait = wait_parameters();
         let outcome =
             client.call(Request::Signed(&body), &["v1", "agreements"], &wait).keep_json().await?;
         report_change(client, &id, &outcome, json).await
@@ -289,8 +314,15 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     let Agreement { id, terms, parties } = agreement.value;
     let mut table = Table::new(["AGREEMENT", &id]);
     let mut row = |name: &str, value: String| table.row([name.to_owned(), value]);
-    for (share, extra_fields) in terms.shares.iter().zip(&extra_fields.terms.shares) {
-        row("shared", describe_share(share, extra_fields));
+    for (share, extra_share_fields) in terms.shares.iter().zip(&extra_fields.terms.shares) {
+        let unlisted = extra_fields.also_withheld.get(&share.record_type);
+        row("shared", describe_share(share, extra_share_fields, unlisted.map_or(&[], |it| it)));
+    }
+    if !extra_fields.terms.schemas.is_empty() {
+        row("annex", format!("accepts the fields of {}", extra_fields.terms.schemas.join(", ")));
+    }
+    for clause in &extra_fields.unknown_clauses {
+        row("unknown clause", format!("{clause}: upgrade this node before you sign"));
     }
     if terms.shares.is_empty() {
         row("shared", NO_RECORDS.into());
@@ -377,8 +409,8 @@ fn describe_change(change: &TermChange) -> String {
 }
 
 /// Describes the terms for one record type. `extra_fields` holds the response fields that newer
-/// releases add to `share`.
-fn describe_share(share: &Share, extra_fields: &additions::Share) -> String {
+/// releases add to `share`, and `unlisted` the withheld fields that `share` does not list.
+fn describe_share(share: &Share, extra_fields: &additions::Share, unlisted: &[String]) -> String {
     let mut text = share.record_type.clone();
     if !share.chapters.is_empty() {
         let chapters: Vec<String> = share.chapters.iter().map(|it| format!("{it:02}")).collect();
@@ -396,8 +428,9 @@ fn describe_share(share: &Share, extra_fields: &additions::Share) -> String {
     if extra_fields.photos {
         text += ", with photos";
     }
-    if !share.withheld.is_empty() {
-        text += &format!(", without {}", share.withheld.join(" "));
+    let withheld = [&share.withheld, unlisted].concat();
+    if !withheld.is_empty() {
+        text += &format!(", without {}", withheld.join(" "));
     }
     text
 }
@@ -448,8 +481,9 @@ async fn check(
     let extra_fields: additions::Grants = response.decode()?;
     let grants = response.value.grants.into_iter().zip(extra_fields.grants);
     for (Grant { record_type, reason, agreement, share }, extra_fields) in grants {
-        let records = share
-            .map_or(record_type, |it| describe_share(&it, &extra_fields.share.unwrap_or_default()));
+        let extra_share_fields = extra_fields.share.unwrap_or_default();
+        let describe = |it| describe_share(&it, &extra_share_fields, &extra_fields.also_withheld);
+        let records = share.map_or(record_type, describe);
         let verdict = if reason == "granted" { "yes".into() } else { format!("no: {reason}") };
         table.row([records, verdict, agreement.unwrap_or_else(|| "-".into())]);
     }

@@ -17,8 +17,8 @@ const PATH: [&str; 2] = ["v1", "lookouts"];
 /// The subcommands of `precinto lookout`.
 #[derive(Debug, Subcommand)]
 pub enum LookoutCommand {
-    /// Set a lookout, renew your own, or end one; screening then flags the firm or the container.
-    /// Needs the role officer or supervisor
+    /// Set a lookout, renew your own, or end one; screening then flags the firm, container, plate
+    /// or vessel. Needs the role officer or supervisor
     Set(SetArgs),
     /// List the lookouts in force
     List,
@@ -27,12 +27,15 @@ pub enum LookoutCommand {
 /// The arguments of `lookout set`.
 #[derive(Debug, Args)]
 pub struct SetArgs {
-    /// `container`, or the scheme of a firm's identifier, such as uy-rut
+    /// `container`, `plate`, `vessel`, or the scheme of a firm's identifier, such as uy-rut
     #[arg(required_unless_present = "end")]
     scheme: Option<String>,
-    /// The container's number or the firm's identifier
+    /// The container's number, the plate, the vessel's IMO number or name, or the firm's identifier
     #[arg(required_unless_present = "end")]
     identifier: Option<String>,
+    /// Country of the plate; default: the lookout covers the plate in every country
+    #[arg(long)]
+    country: Option<String>,
     /// The reason, for the officer who stops the consignment; up to 200 characters
     #[arg(long, value_name = "TEXT", required_unless_present = "end")]
     reason: Option<String>,
@@ -40,15 +43,21 @@ pub struct SetArgs {
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
     /// End the lookout with this id instead
-    #[arg(long, value_name = "ID", conflicts_with_all = ["scheme", "identifier", "reason", "until"])]
+    #[arg(long, value_name = "ID", conflicts_with_all = ["scheme", "identifier", "country", "reason", "until"])]
     end: Option<String>,
+}
+
+fn describe_target(Lookout { scheme, identifier, country, .. }: &Lookout) -> String {
+    let country = country.as_ref().map(|it| format!(" ({it})")).unwrap_or_default();
+    format!("{scheme} {identifier}{country}")
 }
 
 /// Describes a lookout in one line.
 pub(super) fn describe(lookout: &Lookout) -> String {
-    let Lookout { scheme, identifier, reason, author, until_ms, .. } = lookout;
+    let Lookout { reason, author, until_ms, .. } = lookout;
+    let target = describe_target(lookout);
     let last_day = Date::of_ms(*until_ms);
-    output::plain(&format!("{scheme} {identifier}: {reason} (set by {author}, until {last_day})"))
+    output::plain(&format!("{target}: {reason} (set by {author}, until {last_day})"))
 }
 
 /// Runs a `lookout` subcommand.
@@ -61,8 +70,8 @@ pub async fn run(command: LookoutCommand, target: &Target, json: bool) -> anyhow
 }
 
 async fn set(client: &Client, arguments: SetArgs, json: bool) -> anyhow::Result<()> {
-    let SetArgs { scheme, identifier, reason, until, end } = arguments;
-    let form = LookoutForm { scheme, identifier, reason, until, end };
+    let SetArgs { scheme, identifier, country, reason, until, end } = arguments;
+    let form = LookoutForm { scheme, identifier, country, reason, until, end };
     let response: Value = client.call(Request::Post(&form), &PATH, &()).await?;
     if json {
         output::json(&response);
@@ -85,8 +94,9 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
     let LookoutsAnswer { lookouts, unreadable } = serde_json::from_value(response)?;
     if !json {
         let mut table = Table::new(["LOOKOUT", "ON", "REASON", "SET BY", "UNTIL (UTC)"]);
-        for Lookout { id, scheme, identifier, reason, author, until_ms, .. } in lookouts {
-            let target = format!("{scheme} {identifier}");
+        for lookout in lookouts {
+            let target = describe_target(&lookout);
+            let Lookout { id, reason, author, until_ms, .. } = lookout;
             table.row([id, target, output::plain(&reason), author, output::time(until_ms)]);
         }
         output::table(&table);

@@ -15,10 +15,10 @@ use super::{
     ring::RING,
 };
 
-/// Format that this release writes. Each of the formats 2 to 4 added search terms. A release must
+/// Format that this release writes. Each of the formats 2 to 5 added search terms. A release must
 /// not write to a vault of a newer format than its own, because it would omit the added terms from
-/// new records.
-pub const VERSION: u32 = 4;
+/// new records. A release before format 5 would also deliver fields that no annex accepts.
+pub const VERSION: u32 = 5;
 
 /// The key under which the format version is stored.
 const MARKER: &[u8] = b"format";

@@ -4,18 +4,22 @@
 //! Indexing runs in steps of a few records. Each step writes its records, their tokens and the
 //! position of the next step in one batch, so after a crash the last steps are simply repeated. The
 //! new terms are also stored in the encrypted record, because an erasure uses them to find the
-//! tokens that it must delete. A new kind of term needs a new pass: raise `format::VERSION`, give
-//! `POSITION_KEY` a new value, and list the old and the new key in `POSITION_KEYS`.
+//! tokens that it must delete. A new kind of term needs a new pass: raise `format::VERSION` and
+//! `INDEX_FORMAT`, give `POSITION_KEY` a new value, and list both keys in `POSITION_KEYS`.
 
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
-use super::{Cipher, Entry, KEYS, Packer, RECORDS, TERMS, Vault, VaultError, format};
+use super::{Cipher, Entry, KEYS, Packer, RECORDS, TERMS, Vault, VaultError};
 
 /// The keys under which the default table stores the indexing position, one for each format that
 /// added terms. The stored value is the key of the next record to index. The value is absent before
 /// indexing starts, and empty once it is complete.
 const POSITION_KEYS: [(u32, &[u8]); 3] =
-    [(2, b"reindexed"), (3, b"reindexed-3"), (4, POSITION_KEY)];
+    [(2, b"reindexed"), (3, b"reindexed-3"), (INDEX_FORMAT, POSITION_KEY)];
+
+/// The newest format that added terms to stored records. The terms of format 5 come from new
+/// fields, which no stored record has.
+const INDEX_FORMAT: u32 = 4;
 
 /// The entry of [`POSITION_KEYS`] that this release advances.
 const POSITION_KEY: &[u8] = b"reindexed-4";
@@ -42,7 +46,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Full`]. The next call repeats the step.
     pub fn reindex(&self, terms: impl Fn(&Entry) -> Vec<String>) -> Result<bool, VaultError> {
-        if self.indexed_format()? == format::VERSION {
+        if self.indexed_format()? == INDEX_FORMAT {
             return Ok(true);
         }
         // These locks exclude erasures and writes: the batch must not bring back an erased or

@@ -7,6 +7,7 @@ use precinto_member::{
 };
 use precinto_ports::{NodeError, codes};
 use precinto_protocol::aeo::DAY_MS;
+use precinto_records::{MatchKey, MatchKind};
 use precinto_register::Mention;
 use precinto_wire::lookouts::LookoutChange;
 use serde_json::json;
@@ -39,7 +40,7 @@ async fn authors(fixture: &Fixture) -> Vec<String> {
 async fn a_lookout_flags_a_whole_firm_in_any_role_and_a_mistyped_container() {
     let fixture = start();
     set(&fixture, "olga", firm(BRANCH)).await;
-    set(&fixture, "olga", Target::Container(CONTAINER.into())).await;
+    set(&fixture, "olga", Target::Key(MatchKey::new(MatchKind::CONTAINER, CONTAINER))).await;
     let fixture = fixture.restart();
     for (declaration, part) in [
         (with_firm("carrier", HEAD_OFFICE), "carrier"),

@@ -12,6 +12,7 @@ mod fakes {
 
 mod change_groups;
 mod checks;
+mod conveyances;
 mod extensions;
 mod findings;
 mod grounds;

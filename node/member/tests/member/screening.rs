@@ -8,7 +8,7 @@ use precinto_protocol::{
     identity::Role,
     records::RecordId,
 };
-use precinto_records::Declaration;
+use precinto_records::{Declaration, MatchKey, MatchKind};
 use precinto_register::{Entry, FindingMatch};
 use serde_json::{Value, json};
 
@@ -153,7 +153,10 @@ async fn a_list_counts_every_role_and_containers_and_reports_the_findings() {
         counted(1, &["exporter"]),
         counted(0, &[]),
         ScreenedEntry::default(),
-        ScreenedEntry { container: Some(CONTAINER.into()), ..counted(1, &[]) },
+        ScreenedEntry {
+            key: Some(MatchKey::new(MatchKind::CONTAINER, CONTAINER)),
+            ..counted(1, &[])
+        },
     ];
     assert_eq!(screened.results, expected);
     assert_eq!(screened.gaps.findings_incomplete, [BR]);

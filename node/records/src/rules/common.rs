@@ -1,4 +1,5 @@
-//! Rules for fields that have the same meaning in every record: identifiers and HS codes.
+//! Rules for fields that have the same meaning in every record: identifiers, conveyances and HS
+//! codes.
 
 use precinto_protocol::{
     aeo::{Scheme, identifier::IdentifierError},
@@ -7,6 +8,7 @@ use precinto_protocol::{
 use serde_json::Value;
 
 use crate::{
+    conveyances::Conveyances,
     json_node::{JsonNode, JsonPath},
     problem::{Fault, Problems, quoted},
     tables::TablesInForce,
@@ -34,6 +36,9 @@ pub(super) fn check(
         check_identifier(node, normalize, problems);
         check_hs(node, edition, tables, problems);
     });
+    for problem in Conveyances::read(record).problems {
+        problems.add(problem.pointer, problem.code, problem.hint);
+    }
 }
 
 /// Calls `visitor` for every object with an identifier or an HS code, parents before children.

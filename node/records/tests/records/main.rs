@@ -1,11 +1,13 @@
 //! Tests of record validation, with valid and invalid documents.
 
 mod changed;
+mod conveyances;
 mod examples;
 mod facts;
 mod labels;
 mod limits;
 mod schemas;
+mod sharing;
 mod shown;
 
 use precinto_protocol::aeo::Date;

@@ -14,10 +14,9 @@ use precinto_protocol::{
     identity::MemberId,
     records::RecordId,
 };
+use precinto_records::MatchKey;
 
-use super::{
-    ConsignmentKey, Finding, FindingKey, Findings, NOTIFICATION_PERIOD_MS, Revision, Shipment,
-};
+use super::{Finding, FindingKey, Findings, NOTIFICATION_PERIOD_MS, Revision, Shipment};
 use crate::{Checker, Firm, Journal, View, fingerprint};
 
 /// An authorization whose holder is mentioned in a finding.
@@ -117,15 +116,18 @@ pub(super) struct LinkedRevision {
 pub struct LookoutTargets {
     /// The lookup tags of the firms.
     pub firms: BTreeSet<Hash>,
-    /// The containers.
-    pub consignments: BTreeSet<ConsignmentKey>,
+    /// The containers, plates and vessels.
+    pub keys: BTreeSet<MatchKey>,
 }
 
 impl LookoutTargets {
     /// Whether a finding names one of the targets.
     pub(super) fn covers(&self, linked: &LinkedFinding) -> bool {
-        let mut consignments = linked.finding.shipment.consignments.iter();
-        linked.mentions_any(&self.firms) || consignments.any(|it| self.consignments.contains(it))
+        let is_target = |key: &MatchKey| {
+            let equal_values = self.keys.range(key.bare()..);
+            equal_values.take_while(|it| it.value == key.value).any(|it| it.matches(key))
+        };
+        linked.mentions_any(&self.firms) || linked.finding.shipment.keys.iter().any(is_target)
     }
 }
 
@@ -143,7 +145,10 @@ pub struct FindingLinks {
     pub(super) by_firm: BTreeSet<(Hash, FindingKey)>,
     /// The serious findings, by firm and [`Finding::latest_control_ms`].
     pub(super) serious_by_firm: BTreeSet<(Hash, u64, FindingKey)>,
-    pub(super) by_consignment: BTreeSet<(ConsignmentKey, FindingKey)>,
+    /// All findings, by their [bare](MatchKey::bare) keys.
+    by_key: BTreeSet<(MatchKey, FindingKey)>,
+    /// The serious findings, by their bare keys and [`Finding::latest_control_ms`].
+    pub(super) serious_by_key: BTreeSet<(MatchKey, u64, FindingKey)>,
     /// The partners' findings that are news, ordered by [`LinkedFinding::news_until_ms`].
     news: BTreeSet<(u64, FindingKey)>,
     pub(super) lookouts: Arc<LookoutTargets>,
@@ -214,8 +219,8 @@ impl FindingLinks {
         }
         let previous = std::mem::replace(&mut self.lookouts, lookouts.clone());
         let firms = previous.firms.symmetric_difference(&lookouts.firms);
-        let consignments = previous.consignments.symmetric_difference(&lookouts.consignments);
-        for key in Vec::from_iter(self.keys_naming(firms, consignments).into_iter().cloned()) {
+        let targets = previous.keys.symmetric_difference(&lookouts.keys);
+        for key in Vec::from_iter(self.keys_naming(firms, targets).into_iter().cloned()) {
             self.record_state(&key, party);
         }
     }
@@ -238,14 +243,19 @@ impl FindingLinks {
         self.ended_as_of = Some((view.now, self.last_sequence()));
     }
 
-    /// Returns the keys of the findings that name one of the firms or consignments.
+    /// Returns the keys of the findings that name one of the firms or `targets`.
     pub(super) fn keys_naming<'t>(
         &self,
         firms: impl Iterator<Item = &'t Hash>,
-        consignments: impl Iterator<Item = &'t ConsignmentKey>,
+        targets: impl Iterator<Item = &'t MatchKey>,
     ) -> BTreeSet<&FindingKey> {
         let of_firms = firms.flat_map(|it| indexed_keys(&self.by_firm, it));
-        of_firms.chain(consignments.flat_map(|it| indexed_keys(&self.by_consignment, it))).collect()
+        let of_targets = targets.flat_map(|target| {
+            indexed_keys(&self.by_key, &target.bare()).filter(|key| {
+                self.all[*key].finding.shipment.keys.iter().any(|it| it.matches(target))
+            })
+        });
+        of_firms.chain(of_targets).collect()
     }
 
     /// Whether a partner's finding is news.
@@ -269,8 +279,9 @@ impl FindingLinks {
         self.by_firm.extend(linked.tags().map(|it| (*it, key.clone())));
         let serious_tags = linked.tags().filter(|_| *is_serious);
         self.serious_by_firm.extend(serious_tags.map(|it| (*it, control_ms, key.clone())));
-        self.by_consignment
-            .extend(shipment.consignments.iter().map(|it| (it.clone(), key.clone())));
+        self.by_key.extend(shipment.keys.iter().map(|it| (it.bare(), key.clone())));
+        let serious_keys = shipment.keys.iter().filter(|_| *is_serious);
+        self.serious_by_key.extend(serious_keys.map(|it| (it.bare(), control_ms, key.clone())));
         self.by_own_number.extend(linked.own_numbers(party).map(|it| (it.clone(), key.clone())));
         let news_until_ms = linked.news_until_ms(party);
         if key.0 != party && news_until_ms >= now_ms {
@@ -301,8 +312,9 @@ impl FindingLinks {
             self.by_firm.remove(&(*tag, key.clone()));
             self.serious_by_firm.remove(&(*tag, linked.finding.latest_control_ms(), key.clone()));
         }
-        for consignment in &linked.finding.shipment.consignments {
-            self.by_consignment.remove(&(consignment.clone(), key.clone()));
+        for value in linked.finding.shipment.keys.iter().map(MatchKey::bare) {
+            self.by_key.remove(&(value.clone(), key.clone()));
+            self.serious_by_key.remove(&(value, linked.finding.latest_control_ms(), key.clone()));
         }
     }
 

@@ -11,26 +11,48 @@ use precinto_protocol::{
     hash::Hash,
     records::ConsignmentScheme,
 };
+use precinto_records::{MatchKey, MatchKind};
 
 use super::{
-    ConsignmentKey, Finding, FindingKey, FindingLinks, LinkedFinding, Shipment, is_service_role,
-    links::{first_key, indexed_keys},
+    Finding, FindingKey, FindingLinks, LinkedFinding, Shipment, is_service_role, links::first_key,
+    shipment::consignment_key,
 };
 use crate::{CheckedEntry, Checker};
 
-/// A serious finding matches by a firm, a UCR, an MRN or a parcel for this long after its control.
+/// A serious finding matches for this long after its control, unless [`SHORT_WINDOW_MS`] applies.
 const WINDOW_MS: u64 = 90 * DAY_MS;
 
-/// The window for a container is shorter, because other firms soon reuse a container.
-const CONTAINER_WINDOW_MS: u64 = 30 * DAY_MS;
+/// The window for a container, a vessel and a seal's number, which other firms soon use again.
+const SHORT_WINDOW_MS: u64 = 30 * DAY_MS;
+
+fn window_ms(kind: MatchKind) -> u64 {
+    let is_reused = matches!(kind, MatchKind::CONTAINER | MatchKind::Vessel | MatchKind::Seal);
+    if is_reused { SHORT_WINDOW_MS } else { WINDOW_MS }
+}
+
+/// Whether two matching keys flag a consignment. A vessel carries the goods of thousands of
+/// traders. Different firms have the same name, and different issuers use the same numbers for
+/// their seals and documents.
+fn is_conclusive(declared: &MatchKey, found: &MatchKey) -> bool {
+    match declared.kind {
+        MatchKind::Consignment(_) | MatchKind::Plate => true,
+        MatchKind::TransportDocument => {
+            declared.qualifier.is_some() && declared.qualifier == found.qualifier
+        }
+        MatchKind::Vessel | MatchKind::Seal | MatchKind::Name => false,
+    }
+}
 
 /// The firms and identifiers of a consignment that is screened.
 #[derive(Default)]
 pub struct Suspects {
     /// The role and the lookup tags of each firm. The role is empty if it is unknown.
     pub firms: Vec<(String, BTreeSet<Hash>)>,
-    /// The identifiers of the consignment and its containers.
-    pub consignments: Vec<ConsignmentKey>,
+    /// The identifiers of the consignment, its conveyances and its named firms.
+    pub keys: Vec<MatchKey>,
+    /// Whether `keys` is only a possible reading of a list's entry. The absence of a match then
+    /// says nothing about the entry.
+    pub is_guess: bool,
     /// The roles of the traders whose benefits the member withholds.
     pub withheld_roles: BTreeSet<String>,
     subheadings: BTreeSet<String>,
@@ -39,8 +61,8 @@ pub struct Suspects {
 impl Suspects {
     /// Resolves the firms of a declaration for the member `party`.
     pub fn of_shipment(shipment: Shipment, checker: &Checker<'_>, party: &str, now: AsOf) -> Self {
-        let Shipment { operators, consignments, subheadings } = shipment;
-        let mut suspects = Suspects { consignments, subheadings, ..Suspects::default() };
+        let Shipment { operators, keys, subheadings } = shipment;
+        let mut suspects = Suspects { keys, subheadings, ..Suspects::default() };
         let decision = |tag: &Hash| checker.removals.withholdings().deciding(tag, party, now);
         let is_withheld = |tag: &Hash| decision(tag).is_some_and(|it| it.decision.is_withheld);
         for (role, scheme, identifier) in operators {
@@ -66,8 +88,8 @@ impl Suspects {
         Suspects { firms, ..Suspects::default() }
     }
 
-    /// Returns the firm or the container that an entry of a list identifies, if any. `text` is the
-    /// entry, and `checked` is the result of its check.
+    /// Returns the firm, the container or the conveyance that an entry of a list identifies, if
+    /// any. `text` is the entry, and `checked` is the result of its check.
     pub fn of_entry(
         text: &str,
         checked: &CheckedEntry,
@@ -81,9 +103,19 @@ impl Suspects {
                 None => checker.firm_of(*tag, party).tags,
             });
         }
+        // Only a firm's identifier can answer for a firm, so a list takes no `name`.
+        let stated = MatchKind::split_private(text).filter(|(kind, _)| *kind != MatchKind::Name);
+        let stated = stated.and_then(|(kind, value)| MatchKey::parse(kind, value).ok());
+        let key = stated.or_else(|| consignment_key(ConsignmentScheme::Container, text));
+        let is_guess = key.is_none() && tags.is_empty();
+        let guesses = [MatchKind::Plate, MatchKind::Vessel].into_iter().filter(|_| is_guess);
+        let guesses = guesses.filter_map(|kind| MatchKey::parse(kind, text).ok());
+        // A word without a digit is more probably the name of a firm than of a vessel.
+        let guesses = guesses.filter(|it| it.value.contains(char::is_numeric));
         Suspects {
             firms: Vec::from_iter((!tags.is_empty()).then(|| (String::new(), tags))),
-            consignments: Vec::from_iter(ConsignmentKey::read(ConsignmentScheme::Container, text)),
+            keys: key.into_iter().chain(guesses).collect(),
+            is_guess,
             ..Suspects::default()
         }
     }
@@ -96,8 +128,10 @@ pub struct FindingMatch {
     pub finding: Arc<Finding>,
     /// For each firm that both name: its role in the consignment, and its role in the finding.
     pub roles: BTreeSet<(String, String)>,
-    /// The kinds of the identifiers that both have.
-    pub schemes: BTreeSet<ConsignmentScheme>,
+    /// The kinds of the keys that both have.
+    pub kinds: BTreeSet<MatchKind>,
+    /// Whether one of those keys flags the consignment.
+    has_conclusive_key: bool,
     /// Whether both have goods of the same HS subheading.
     pub has_same_goods: bool,
 }
@@ -110,12 +144,13 @@ impl FindingMatch {
     }
 
     /// Whether the match flags the consignment. Otherwise the finding is only *related*: the two
-    /// share nothing but a firm that has a [service role](is_service_role) in one of them.
+    /// share nothing but a key such as a vessel, or a firm that has a
+    /// [service role](is_service_role) in one of them.
     pub fn flags(&self) -> bool {
         let is_trader = |(declared, found): &(String, String)| {
             !is_service_role(declared) && !is_service_role(found)
         };
-        !self.schemes.is_empty() || self.roles.iter().any(is_trader)
+        self.has_conclusive_key || self.roles.iter().any(is_trader)
     }
 }
 
@@ -127,7 +162,8 @@ impl FindingLinks {
         let new_match = |LinkedFinding { finding, .. }: &LinkedFinding| FindingMatch {
             finding: finding.clone(),
             roles: BTreeSet::new(),
-            schemes: BTreeSet::new(),
+            kinds: BTreeSet::new(),
+            has_conclusive_key: false,
             has_same_goods: !finding.shipment.subheadings.is_disjoint(&suspects.subheadings),
         };
         let from_ms = now_ms.saturating_sub(WINDOW_MS);
@@ -142,17 +178,16 @@ impl FindingLinks {
                 matches.entry(key).or_insert_with(|| new_match(linked)).roles.extend(roles);
             }
         }
-        for consignment in &suspects.consignments {
-            let window_ms = match consignment.scheme {
-                ConsignmentScheme::Container => CONTAINER_WINDOW_MS,
-                _ => WINDOW_MS,
-            };
-            for key in indexed_keys(&self.by_consignment, consignment) {
+        for declared in &suspects.keys {
+            let from_ms = now_ms.saturating_sub(window_ms(declared.kind));
+            let value = declared.bare();
+            let recent = self.serious_by_key.range((value.clone(), from_ms, first_key())..);
+            for (.., key) in recent.take_while(|(other, ..)| *other == value) {
                 let linked = &self.all[key];
-                let finding = &linked.finding;
-                if finding.is_serious && finding.latest_control_ms() + window_ms >= now_ms {
-                    let found = matches.entry(key).or_insert_with(|| new_match(linked));
-                    found.schemes.insert(consignment.scheme);
+                for found in linked.finding.shipment.keys.iter().filter(|it| it.matches(declared)) {
+                    let entry = matches.entry(key).or_insert_with(|| new_match(linked));
+                    entry.kinds.insert(declared.kind);
+                    entry.has_conclusive_key |= is_conclusive(declared, found);
                 }
             }
         }

@@ -367,7 +367,7 @@ impl FindingLinks {
         let first = (now_ms.saturating_sub(NOTIFICATION_PERIOD_MS), first_key());
         let general = self.of_general_interest.range(first..).map(|(_, key)| key);
         let firms = audience.watched.iter().chain(&self.lookouts.firms);
-        let mut sought = self.keys_naming(firms, self.lookouts.consignments.iter());
+        let mut sought = self.keys_naming(firms, self.lookouts.keys.iter());
         sought.retain(|it| it.0 != view.party && !self.all[*it].is_of_general_interest(view.party));
         let unrevised = general.chain(sought).filter(|it| !self.revised.contains_key(it));
         let keys = unrevised.chain(self.revised.keys());

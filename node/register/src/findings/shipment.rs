@@ -6,6 +6,7 @@ use precinto_protocol::{
     aeo::{Scheme, identifier::IdentifierError},
     records::ConsignmentScheme,
 };
+use precinto_records::{MatchKey, MatchKind, conveyance_keys};
 use serde_json::Value;
 
 /// Number of characters in a container's number, without its check digit.
@@ -17,43 +18,32 @@ pub fn is_service_role(role: &str) -> bool {
     ["carrier", "courier", "declarant", "forwarder"].contains(&role)
 }
 
-/// The normalized identifier of a consignment or a container.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct ConsignmentKey {
-    /// The kind of identifier.
-    pub scheme: ConsignmentScheme,
-    /// The identifier. A container's number has its correct check digit.
-    pub identifier: String,
+/// Reads an identifier of a consignment; `None` if it cannot identify one.
+///
+/// A container's check digit may be wrong or absent, because the other characters determine the
+/// container. A UCR needs a digit, because traders fill that field with words such as `NONE`.
+pub(super) fn consignment_key(scheme: ConsignmentScheme, text: &str) -> Option<MatchKey> {
+    let identifier = match (scheme, scheme.normalize(text)) {
+        (_, Ok(identifier)) => identifier,
+        (ConsignmentScheme::Container, Err(error)) => correct_container(text, &error)?,
+        _ => return None,
+    };
+    let has_digit = identifier.bytes().any(|it| it.is_ascii_digit());
+    has_digit.then(|| MatchKey::new(MatchKind::Consignment(scheme), &identifier))
 }
 
-impl ConsignmentKey {
-    /// Reads an identifier; `None` if it cannot identify a consignment.
-    ///
-    /// A container's check digit may be wrong or absent, because the other characters determine the
-    /// container. A UCR needs a digit, because traders fill that field with words such as `NONE`.
-    pub fn read(scheme: ConsignmentScheme, text: &str) -> Option<ConsignmentKey> {
-        let identifier = match (scheme, scheme.normalize(text)) {
-            (_, Ok(identifier)) => identifier,
-            (ConsignmentScheme::Container, Err(error)) => correct_container(text, &error)?,
-            _ => return None,
-        };
-        let has_digit = identifier.bytes().any(|it| it.is_ascii_digit());
-        has_digit.then_some(ConsignmentKey { scheme, identifier })
+/// Like [`consignment_key`], but also finds the containers in a text that has several, or that has
+/// other characters around a container's number.
+fn consignment_keys(scheme: ConsignmentScheme, text: &str) -> Vec<MatchKey> {
+    let whole = consignment_key(scheme, text);
+    if whole.is_some() || scheme != ConsignmentScheme::Container {
+        return Vec::from_iter(whole);
     }
-
-    /// Like [`ConsignmentKey::read`], but also finds the containers in a text that has several, or
-    /// that has other characters around a container's number.
-    fn read_all(scheme: ConsignmentScheme, text: &str) -> Vec<ConsignmentKey> {
-        let whole = ConsignmentKey::read(scheme, text);
-        if whole.is_some() || scheme != ConsignmentScheme::Container {
-            return Vec::from_iter(whole);
-        }
-        let chars = Vec::from_iter(text.chars().filter(char::is_ascii_alphanumeric));
-        let bodies = chars
-            .windows(CONTAINER_BODY_CHARS)
-            .filter(|it| it[3].is_ascii_alphabetic() && it[4].is_ascii_digit());
-        bodies.filter_map(|it| ConsignmentKey::read(scheme, &String::from_iter(it))).collect()
-    }
+    let chars = Vec::from_iter(text.chars().filter(char::is_ascii_alphanumeric));
+    let bodies = chars
+        .windows(CONTAINER_BODY_CHARS)
+        .filter(|it| it[3].is_ascii_alphabetic() && it[4].is_ascii_digit());
+    bodies.filter_map(|it| consignment_key(scheme, &String::from_iter(it))).collect()
 }
 
 /// Replaces a container number's wrong check digit, or adds the missing one.
@@ -73,7 +63,8 @@ fn correct_container(text: &str, error: &IdentifierError) -> Option<String> {
 pub struct Shipment {
     /// Each operator's role and normalized identifier.
     pub(super) operators: Vec<(String, Scheme, String)>,
-    pub(super) consignments: Vec<ConsignmentKey>,
+    /// The identifiers of the consignment, its conveyances and its named firms.
+    pub(super) keys: Vec<MatchKey>,
     /// The first six digits of the HS code of each line.
     pub(super) subheadings: BTreeSet<String>,
 }
@@ -95,14 +86,15 @@ impl Shipment {
         };
         let consignment = |entry: &Value| {
             let scheme = entry["scheme"].as_str()?.parse().ok()?;
-            Some(ConsignmentKey::read_all(scheme, entry["value"].as_str()?))
+            Some(consignment_keys(scheme, entry["value"].as_str()?))
         };
         let subheading = |it: &Value| Some(it["hs"].as_str()?.get(..6)?.into());
         Shipment {
             operators: array_items(document, "operators").filter_map(operator).collect(),
-            consignments: array_items(document, "identifiers")
+            keys: array_items(document, "identifiers")
                 .filter_map(consignment)
                 .flatten()
+                .chain(conveyance_keys(document))
                 .collect(),
             subheadings: array_items(document, "lines").filter_map(subheading).collect(),
         }
@@ -111,7 +103,7 @@ impl Shipment {
     /// Whether this shipment has all identifiers of `other`, and all its firms in the same roles.
     pub(super) fn includes(&self, other: &Shipment) -> bool {
         other.operators.iter().all(|it| self.operators.contains(it))
-            && other.consignments.iter().all(|it| self.consignments.contains(it))
+            && other.keys.iter().all(|it| self.keys.contains(it))
     }
 }
 
@@ -122,8 +114,8 @@ mod tests {
     #[test]
     fn a_declared_value_can_hold_several_containers() {
         for text in ["CSQU3054383 MSKU9070323", "1x csqu 305438-4; MSKU907032 (40HC)"] {
-            let keys = ConsignmentKey::read_all(ConsignmentScheme::Container, text);
-            let numbers = Vec::from_iter(keys.into_iter().map(|it| it.identifier));
+            let keys = consignment_keys(ConsignmentScheme::Container, text);
+            let numbers = Vec::from_iter(keys.iter().map(|it| &*it.value));
             assert_eq!(numbers, ["CSQU3054383", "MSKU9070323"]);
         }
     }
@@ -142,8 +134,8 @@ mod tests {
             (Ucr, "6uy-1", Some("6UY1")),
             (Ucr, "N/A", None),
         ] {
-            let key = ConsignmentKey::read(scheme, text);
-            assert_eq!(key.as_ref().map(|it| it.identifier.as_str()), identifier, "{text}");
+            let key = consignment_key(scheme, text);
+            assert_eq!(key.as_ref().map(|it| &*it.value), identifier, "{text}");
         }
     }
 }

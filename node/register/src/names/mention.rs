@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use precinto_protocol::{aeo::Scheme, hash::Hash};
-use precinto_records::equivalent_identifier;
-use serde_json::Value;
-
-use super::{
-    NameIndex, OperatorDetails,
+use precinto_records::{
+    equivalent_identifier,
     spelling::{allows_match_inside_word, fold},
 };
+use serde_json::Value;
+
+use super::{NameIndex, OperatorDetails};
 use crate::Firm;
 
 /// Minimum length of an identifier that is searched for within a text. A shorter one would match

@@ -4,7 +4,6 @@ mod mention;
 mod overlap;
 mod query;
 mod sketch;
-mod spelling;
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -17,15 +16,14 @@ use precinto_protocol::{
     identity::MemberId,
     records::RecordId,
 };
+use precinto_records::spelling::{Spelling, allows_match_inside_word};
 use serde_json::Value;
 
 pub use self::mention::Mention;
 pub use self::query::{Grade, NameQuery};
-pub(crate) use self::spelling::is_longer_than;
 use self::{
     overlap::{MAX_WORDS, overlap},
     sketch::Sketch,
-    spelling::{Spelling, allows_match_inside_word},
 };
 
 /// To find the rarest word of a query, the search counts each word's index entries, and stops

@@ -1,7 +1,7 @@
 //! Matches a name against a text that shares its leading words. The text may add an address or a
 //! remark, omit words, or have a translated or misspelt word.
 
-use super::spelling::{Spelling, expand_abbreviation};
+use precinto_records::spelling::{Spelling, expand_abbreviation};
 
 /// Maximum number of leading words that are compared. Later words are usually an address.
 pub(super) const MAX_WORDS: usize = 16;

@@ -3,12 +3,12 @@
 //! In a [`Spelling`], `folded` has all words of the normalized name, `form` is the legal form (such
 //! as S.A.), and `core` has the words without the legal form.
 
+use precinto_records::spelling::{Spelling, allows_match_inside_word};
 use serde_json::Value;
 
 use super::{
     current_names,
     overlap::{MAX_WORDS, overlap},
-    spelling::{Spelling, allows_match_inside_word},
 };
 
 /// The quality of a match, best first.

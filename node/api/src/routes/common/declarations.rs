@@ -18,7 +18,7 @@ const MAX_INLINE_BYTES: usize = 16 << 10;
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ScoreForm {
-    /// 1 to 1000 declarations (`schemas/declaration/1.json`).
+    /// 1 to 1000 declarations (`schemas/declaration/2.json`).
     #[schema(value_type = Vec<Object>)]
     declarations: Vec<Box<RawValue>>,
 }

@@ -16,7 +16,7 @@ use precinto_ports::{
 use precinto_protocol::{
     identity::Role, outcome::Status, records::WithdrawalReason, transaction::TransactionId,
 };
-use precinto_records::{Problem as ValidationError, RecordType};
+use precinto_records::{Problem as ValidationError, RecordType, Schema, sharing::annexed_fields};
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
@@ -107,8 +107,9 @@ pub(crate) struct FilingAnswer {
     /// All validation errors of the document.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
-    /// Warnings for a control result that names an unknown or retired model. For the outcome
-    /// `good`, the warnings are in `comparison`.
+    /// Warnings for a control result that names an unknown or retired model, and for a record whose
+    /// schema a partner has not accepted (`schema-not-accepted`). For the outcome `good`, the
+    /// warnings are in `comparison`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<FaultAnswer>,
     /// The error, if the document was refused for a reason other than its own validation errors.
@@ -276,9 +277,17 @@ pub(crate) async fn file(
         {
             result.normalize_conflict_code();
         }
+        let accepted = (0..results.len()).filter(|index| results[*index].outcome != "refused");
+        let texts = Vec::from_iter(accepted.map(|index| (index, form.records[index].get())));
+        if annexed_fields(Schema::newest(record_type)).next().is_some() {
+            let documents = texts.iter().map(|(_, text)| (*text).to_owned()).collect();
+            // The records are filed by now, so a failure here must not fail the request.
+            let warnings = records_port.sharing_warnings(record_type, documents).await;
+            for ((index, _), warning) in texts.iter().zip(warnings.unwrap_or_default()) {
+                results[*index].warnings.extend(warning.map(Into::into));
+            }
+        }
         if record_type == RecordType::ControlResult {
-            let accepted = (0..results.len()).filter(|index| results[*index].outcome != "refused");
-            let texts = Vec::from_iter(accepted.map(|index| (index, form.records[index].get())));
             let warnings = named_models::warnings(&*records_port, texts.into_iter(), |it| {
                 submission(it, None)
             });

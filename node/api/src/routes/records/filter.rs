@@ -6,7 +6,7 @@
 
 use precinto_import::{codes_named, country};
 use precinto_protocol::records::{Category, Finding, RecordId};
-use precinto_records::{CodeList, CodedField, RecordType, Terms};
+use precinto_records::{CodeList, CodedField, MatchKind, RecordType, Terms};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -52,7 +52,10 @@ pub(crate) struct FindParams {
     /// operator details, to an operator (`uy-rut ...`). Separate several operators with commas to
     /// find the records that mention any of them. A search for an operator also covers its
     /// equivalent TIN or tax number, its head office and its branches. For control results, it also
-    /// covers the aliases and other identifiers that the node knows.
+    /// covers the aliases and other identifiers that the node knows. Control results and scans are
+    /// also found by `plate SBA 1234`, `vessel` with an IMO number or a name, `seal ...` and
+    /// `transport-document ...`. Control results are found by `name ...`, for a firm that they know
+    /// only by name.
     pub(super) identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits.
     pub(super) hs: Option<String>,
@@ -148,15 +151,18 @@ impl FindParams {
         &self,
         record_type: RecordType,
         by_operator: bool,
+        private_kind: Option<MatchKind>,
     ) -> Result<(), ApiError> {
         use RecordType::{Aeo, ControlResult, Document, ReferenceData};
         let has_operators = matches!(record_type, ControlResult | Aeo);
         let has_irregularities = matches!(record_type, ControlResult | ReferenceData);
         let has_goods = has_irregularities || record_type == Document;
         // `by_operator` is true if the filter `identifier` names operators, not a consignment.
-        let identifiers = match by_operator {
-            true => (has_operators, "operator identifiers"),
-            false => (has_goods, "consignment identifiers"),
+        let identifiers = match private_kind {
+            Some(MatchKind::Name) => (record_type == ControlResult, "firms known only by name"),
+            Some(_) => (has_irregularities, "plates, vessels, seals or transport documents"),
+            None if by_operator => (has_operators, "operator identifiers"),
+            None => (has_goods, "consignment identifiers"),
         };
         for (name, value, (has_field, field)) in [
             ("identifier", &self.identifier, identifiers),

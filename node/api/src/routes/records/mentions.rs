@@ -91,7 +91,7 @@ pub(crate) async fn find(
     if params.identifier.is_some() && operators.is_empty() {
         return Err(ApiError::parameter(
             "identifier",
-            "must name operators; pass a consignment's number as `text`",
+            "must name operators; pass a name, a plate or another number as `text`",
         ));
     }
     let query = Mention::new(&text, &operators).ok_or_else(|| {

@@ -19,7 +19,7 @@ use precinto_protocol::{
     agreements::{RecordRef, reading::Content},
     records::ConsignmentScheme,
 };
-use precinto_records::{RecordType, Terms, contract};
+use precinto_records::{MatchKey, MatchKind, RecordType, Terms, contract};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -142,13 +142,16 @@ pub(crate) async fn find(
     }
     params.add_texts(record_type, &mut terms)?;
     let operators = read_identifiers(params.identifier.as_deref(), &mut terms)?;
-    params.check_fields(record_type, !operators.is_empty())?;
+    let private_kind = params.identifier.as_deref().and_then(MatchKind::split_private);
+    let private_kind = private_kind.map(|(kind, _)| kind);
+    params.check_fields(record_type, !operators.is_empty(), private_kind)?;
     let tags = operators.iter().map(|(scheme, value)| node.lookup_tag(*scheme, value).to_string());
     audit_params["operator"] = tags.reduce(|all, next| format!("{all},{next}")).into();
     // A match discloses the value of the private field that was searched, so it counts as a read
     // even when only outlines are returned.
-    let match_discloses_field =
-        !operators.is_empty() || params.text.as_ref().is_some_and(|it| !it.is_empty());
+    let match_discloses_field = !operators.is_empty()
+        || private_kind.is_some()
+        || params.text.as_ref().is_some_and(|it| !it.is_empty());
     let counts_as_read = match_discloses_field
         || params.first_control_result_filter().is_some()
         || params.subjects
@@ -292,12 +295,18 @@ pub(in crate::routes) fn parse_end_ms(name: &str, text: &str) -> Result<u64, Api
     read_time(text).map_err(|rule| ApiError::parameter(name, rule).with_cause(Cause::BadTime))
 }
 
-/// Parses the parameter `identifier`. A consignment identifier is added to `terms`. Operator
-/// identifiers are returned.
+/// Parses the parameter `identifier`. Operator identifiers are returned, and any other value is
+/// added to `terms`.
 pub(super) fn read_identifiers(
     identifier: Option<&str>,
     terms: &mut Terms,
 ) -> Result<Vec<(Scheme, String)>, ApiError> {
+    if let Some((kind, value)) = identifier.and_then(MatchKind::split_private) {
+        let key =
+            MatchKey::parse(kind, value).map_err(|it| ApiError::parameter("identifier", it))?;
+        terms.add_key(&key);
+        return Ok(Vec::new());
+    }
     let identifier_texts: Vec<&str> = identifier.iter().flat_map(|it| it.split(',')).collect();
     let parameter_error = |error| FieldError::identifier(error).into_parameter_error();
     let consignments = ConsignmentScheme::ALL.iter().map(|it| it.name());
@@ -312,16 +321,19 @@ pub(super) fn read_identifiers(
             (_, Ok(scheme)) if identifier_texts.len() == 1 => {
                 terms.add_identifier(scheme, &scheme.normalize(value).map_err(parameter_error)?);
             }
-            (Err(_), Err(_)) => {
-                let known = consignments.chain(Scheme::ALL.iter().map(|it| it.name()));
-                let known = known.collect::<Vec<_>>().join(", ");
+            (Err(_), Err(_)) if MatchKind::named(&scheme).is_none() => {
+                let known = consignments.chain(MatchKind::PRIVATE.map(MatchKind::name));
+                let known = Vec::from_iter(known.chain(Scheme::ALL.iter().map(|it| it.name())));
+                let known = known.join(", ");
                 let cause = format!("{scheme:?} is not a scheme; start with one of {known}");
                 return Err(
                     ApiError::parameter("identifier", cause).with_cause(Cause::UnknownValue)
                 );
             }
             _ => {
-                let rule = format!("must be one consignment, or up to {MAX_OPERATORS} operators");
+                let rule = format!(
+                    "must be one consignment with its number, or up to {MAX_OPERATORS} operators"
+                );
                 return Err(ApiError::parameter("identifier", rule));
             }
         }

@@ -24,10 +24,10 @@ use precinto_protocol::{
     hash::Hash,
     proof::list::{ListProof, ListRow, ListSubject, MAX_LIST_BYTES, MAX_LIST_ROWS},
 };
-use precinto_records::RecordType;
+use precinto_records::{MatchKind, RecordType};
 use precinto_register::{CheckedEntry, Entry, Match, Part, Register};
 use precinto_wire::{
-    checks::{CheckAnswer, CheckRow},
+    checks::{CheckAnswer, CheckRow, Conveyance},
     ledger::AsKnown,
 };
 use serde::Deserialize;
@@ -109,7 +109,8 @@ pub(crate) struct CheckParams {
     #[serde(default)]
     names: bool,
     /// `true`: add `findings` and `lookouts` to the rows. An entry can then also be a container's
-    /// number. A proof never contains findings.
+    /// number, or one of the words `plate`, `vessel`, `seal` and `transport-document` with a value.
+    /// A proof never contains findings.
     #[serde(default)]
     findings: bool,
 }
@@ -224,15 +225,19 @@ pub(crate) async fn check(
         .count();
     let mut screened_entries = screened.results.into_iter();
     let row = |((entry, checked), confirmed): ((_, CheckedEntry), _)| {
-        let ScreenedEntry { finding_count, roles, container, lookouts } =
+        let ScreenedEntry { finding_count, roles, key, lookouts } =
             screened_entries.next().unwrap_or_default();
+        let reading =
+            key.map(|it| Conveyance { kind: it.kind.name().into(), value: it.value.into() });
+        let is_container = |it: &Conveyance| it.kind == MatchKind::CONTAINER.name();
         CheckRow {
             entry,
             spelling: checked.confirmable_name.map(|it| it.spelling.to_hex()),
             result: rows.checked_answer(checked),
             findings: finding_count,
             finding_roles: roles.into_iter().collect(),
-            container,
+            container: reading.clone().filter(is_container).map(|it| it.value),
+            conveyance: reading.filter(|it| !is_container(it)),
             lookouts,
             confirmed,
         }

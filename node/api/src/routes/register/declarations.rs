@@ -75,25 +75,27 @@ struct DeclarationEligibility {
     /// With `findings=true`: whether `findings`, `lookouts` or `withheld` has an entry.
     flagged: Option<bool>,
     /// With `findings=true`: up to five serious findings. A finding matches for 90 days after its
-    /// control by a trader, a UCR, an MRN or a parcel, and for 30 days by a container. Findings
-    /// with the same HS subheading come first, then the newest.
+    /// control by a trader, a UCR, an MRN, a parcel, a plate or a transport document of the same
+    /// issuer, and for 30 days by a container. Findings with the same HS subheading come first,
+    /// then the newest.
     findings: Option<Vec<MatchedFinding>>,
     /// With `findings=true`: the number of such findings, including those beyond five.
     total_findings: Option<usize>,
-    /// With `findings=true`: up to five serious findings that match only through a carrier, a
-    /// courier, a declarant or a forwarder. They do not flag the declaration.
+    /// With `findings=true`: up to five serious findings that do not flag the declaration. They
+    /// match only through a carrier, a courier, a declarant, a forwarder, a firm's name or a
+    /// transport document's number (90 days), or through a vessel or a seal's number (30 days).
     related: Option<Vec<MatchedFinding>>,
     /// With `findings=true`: the number of such findings, including those beyond five.
     total_related: Option<usize>,
-    /// With `findings=true`: this member's lookouts on the firms and containers.
+    /// With `findings=true`: this member's lookouts that apply to the declaration.
     lookouts: Option<Vec<MatchedLookout>>,
     /// With `findings=true`: the roles of the traders whose benefits this member withholds.
     withheld: Option<Vec<String>>,
     /// The validation errors of a refused declaration.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
-    /// Invalid values that did not prevent the check. An invalid identifier matches nothing, except
-    /// that a container matches despite a wrong check digit.
+    /// Invalid values that did not prevent the check. An invalid identifier of a firm matches
+    /// nothing. A container, a vessel and an air waybill match despite a wrong check digit.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     warnings: Vec<FaultAnswer>,

@@ -52,8 +52,9 @@ pub(super) struct Filter {
     /// Only records with this reference (the administration's own reference)
     #[arg(long)]
     reference: Option<String>,
-    /// Identifier of a consignment, such as "container CSQU3054383" (also mrn, ucr, parcel), or of
-    /// an operator, such as "eori NL555000111"; separate several operators with commas
+    /// Identifier of a consignment, such as "container CSQU3054383" (also mrn, ucr, parcel, plate,
+    /// vessel, seal, transport-document), or of an operator, such as "eori NL555000111" or "name
+    /// Acme S.A."; separate several operators' identifiers with commas
     #[arg(long, value_name = "KIND NUMBER")]
     identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits

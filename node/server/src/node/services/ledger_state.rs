@@ -15,7 +15,11 @@ use precinto_execution::{Registry, StateView};
 use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::{self, AUTHORIZATION, Authorization, NUMBER},
-    agreements::{self, AGREEMENT, Agreement, READING, Reading, RecordRef, reading::PERIOD_MS},
+    agreements::{
+        self, AGREEMENT, Agreement, READING, Reading, RecordRef,
+        annex::{ANNEX, Annex},
+        reading::PERIOD_MS,
+    },
     cbor,
     governance::{Change, ProposalStatus, Subject},
     hash::Hash,
@@ -30,7 +34,7 @@ use precinto_protocol::{
 use precinto_records::{Facts, RecordType, contract, decode_version};
 use precinto_storage::LedgerView;
 
-pub(in crate::node) use self::signed::{SignedAgreements, can_have_photos, shares_photos};
+pub(in crate::node) use self::signed::{SignedAgreements, shares_photos};
 use super::cursor::{RecordKey, bad_cursor};
 use crate::node::port::internal;
 
@@ -329,7 +333,10 @@ impl LedgerState {
         self.walk(&key(contract, &[AGREEMENT]), |bytes| {
             let agreement: Agreement = or_internal(cbor::decode(bytes))?;
             if agreement.party(member).is_some_and(|party| party.signed_ms.is_some()) {
-                signed.push(agreement.after_removals(&former_members));
+                let annex =
+                    self.value::<Annex>(&key(contract, &[ANNEX, agreement.id.as_bytes()]))?;
+                let clauses = annex.map(|it| it.clauses).unwrap_or_default();
+                signed.push((agreement.after_removals(&former_members), clauses));
             }
             Ok(true)
         })?;

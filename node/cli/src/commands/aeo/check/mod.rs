@@ -142,7 +142,8 @@ pub struct Check {
     bare: bool,
     /// Also show your lookouts, and the recent serious findings on each firm, both yours and your
     /// partners'; each read is reported to the finding's owner. An entry can then also be a
-    /// container's number
+    /// container's number, or a text such as "plate SBA 1234" (also vessel, seal,
+    /// transport-document)
     #[arg(long)]
     findings: bool,
     /// Add every identified operator to your watch list

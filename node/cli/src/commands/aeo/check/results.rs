@@ -119,8 +119,8 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findin
         let input_cells =
             input_cells.chain(shown_columns.is_empty().then_some(&*row.entry)).map(truncate_cell);
         let mut results = result_cells(&row.result).map(|it| truncate_cell(&it));
-        if row.container.is_some() && row.result.authorization.is_none() {
-            results[..3].clone_from_slice(&["container", "-", "-"].map(String::from));
+        if let Some((kind, _)) = conveyance(row) {
+            results[..3].clone_from_slice(&[kind, "-", "-"].map(String::from));
         } else if row.confirmed.is_some() {
             results[0] = "confirmed".into();
         } else if row.result.evidence == ["name"] {
@@ -149,14 +149,21 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findin
     }
 }
 
+/// Returns the kind and the value of an entry that names a container or a conveyance, and no firm.
+fn conveyance(row: &CheckRow) -> Option<(&str, &str)> {
+    let container = row.container.as_deref().map(|number| ("container", number));
+    let other = row.conveyance.as_ref().map(|it| (&*it.kind, &*it.value));
+    container.or(other).filter(|_| row.result.authorization.is_none())
+}
+
 /// Returns the remarks on a row: the roles in its findings, its lookouts, and the [`check_note`].
 fn row_note(entry: &Entry, row: &CheckRow) -> String {
     let roles = (!row.finding_roles.is_empty())
         .then(|| format!("named in findings as {}", row.finding_roles.join(", ")));
     let lookouts = row.lookouts.iter().map(|it| format!("LOOKOUT on {}", lookout::describe(it)));
-    let note = match (&row.container, &row.result.authorization) {
-        (Some(number), None) => format!("read as the container {number}"),
-        _ => check_note(entry, row),
+    let note = match conveyance(row) {
+        Some((kind, value)) => format!("read as the {kind} {value}"),
+        None => check_note(entry, row),
     };
     Vec::from_iter(lookouts.chain(roles).chain((!note.is_empty()).then_some(note))).join("; ")
 }

@@ -15,14 +15,13 @@ use precinto_protocol::{
     identity::Role,
     records::Version,
 };
-use precinto_records::{Facts, RecordType};
+use precinto_records::{Facts, RecordType, sharing::is_added_field};
 use precinto_register::ALERT_PURPOSES;
 
-use super::{AgreementView, Basis, Exchange, Subject, state::CopyTerms, vault_error};
-use crate::node::{
-    health::clock::wall_clock_ms,
-    services::ledger_state::{can_have_photos, shares_photos},
+use super::{
+    AgreementView, Basis, Exchange, Subject, state::CopyTerms, usage::has_purpose, vault_error,
 };
+use crate::node::{health::clock::wall_clock_ms, services::ledger_state::shares_photos};
 
 /// The terms of one read of a partner's copy.
 struct ReadTerms<'a> {
@@ -60,14 +59,15 @@ impl Exchange {
         absent_fields: &[String],
         purpose: Option<Purpose>,
     ) -> Result<Option<ReadTerms<'a>>, NodeError> {
-        let agreements = agreement_view.agreements.for_version(version);
+        let signed = &agreement_view.agreements;
+        let agreements = signed.for_version(version);
         // If `version` is not the newest and no agreement covers it, apply the agreements that
         // cover the newest version. Otherwise a read of `version` would reveal fields that those
         // agreements withhold.
         if grants.is_empty() && version.number != newest.number {
             grants = agreement_view.ledger.grants(agreements, &self.member, record_type, newest)?;
         }
-        let basis = Basis::select(&grants, purpose);
+        let basis = Basis::select(signed, &grants, purpose);
         if purpose.is_some() && basis.is_none() {
             return Ok(None);
         }
@@ -81,13 +81,18 @@ impl Exchange {
                 agreement.id == last_signed.id && agreement.terms.replaces.is_some()
             })?;
             let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
-            Basis::select(&[Grant { agreement, share }], None)
+            Some(Basis::from_grant(Grant { agreement, share }))
         });
         let is_hidden = |field| {
             absent_fields.contains(field) || basis.is_some_and(|it| it.withheld().contains(field))
         };
-        // Keep only the agreements that share every field that the reader will see.
-        grants.retain(|grant| grant.share.withheld.iter().all(is_hidden));
+        // Keep only the agreements that share every field that the reader will see. The agreements
+        // with the reader's purpose share photos and annexed fields jointly.
+        grants.retain(|grant| {
+            let is_joint =
+                |field| has_purpose(grant, purpose) && is_added_field(record_type, field);
+            grant.share.withheld.iter().all(|field| is_hidden(field) || is_joint(field))
+        });
         Ok(Some(ReadTerms { basis, grants }))
     }
 
@@ -100,7 +105,7 @@ impl Exchange {
         mut entry: Entry,
         purpose: Option<Purpose>,
     ) -> Result<Option<Access>, NodeError> {
-        let CopyTerms { state, mut grants, mut ends_ms } =
+        let CopyTerms { state, grants, mut ends_ms } =
             agreement_view.copy_terms(&self.member, subject, Some(&entry))?;
         let is_allowed = if purpose.is_some() { state.is_usable() } else { state.is_readable() };
         // Check that the stored copy and the version have the same owner. Copies are found by their
@@ -112,15 +117,6 @@ impl Exchange {
             return Ok(Some(Access { entry, sharing: None, state }));
         }
         self.check_can_show_records_of(&version.member)?;
-        if purpose.is_none() && can_have_photos(version) {
-            let combined_agreements = agreement_view.combined_agreements(&self.member, version)?;
-            grants = agreement_view.ledger.grants(
-                combined_agreements,
-                &self.member,
-                record_type,
-                version,
-            )?;
-        }
         let Some(terms) = self.terms(agreement_view, subject, grants, &entry.withheld, purpose)?
         else {
             return Ok(None);
@@ -174,12 +170,7 @@ impl Exchange {
                     version = self.last_version_for_alerts(&agreement_view, version)?;
                 }
                 let typed_version = (record.record_type, &version);
-                let agreements = match content {
-                    Content::Document => {
-                        agreement_view.combined_agreements(&self.member, &version)?
-                    }
-                    Content::Attachment => agreement_view.agreements.for_version(&version),
-                };
+                let agreements = agreement_view.agreements.for_version(&version);
                 let mut shares = agreements.iter().flat_map(|it| &it.terms.shares);
                 let withholds_fields = shares.any(|it| !it.withheld.is_empty());
                 let absent_fields =

@@ -13,8 +13,7 @@ use precinto_records::{Facts, RecordType};
 use crate::node::{
     port::internal,
     services::ledger_state::{
-        LedgerState, SignedAgreements, can_have_photos, is_for_recognition,
-        is_limited_by_authorization, shares_photos,
+        LedgerState, SignedAgreements, is_for_recognition, is_limited_by_authorization,
     },
 };
 
@@ -46,21 +45,6 @@ impl AgreementView {
         }
     }
 
-    /// Returns the agreements that apply to the delivery of a version, and to a read that states no
-    /// purpose. If any covering agreement shares the version's photos, none of the returned
-    /// agreements withholds them.
-    pub(super) fn combined_agreements(
-        &self,
-        receiver: &str,
-        version: &Version<Facts>,
-    ) -> Result<&[Agreement], NodeError> {
-        let agreements = self.agreements.for_version(version);
-        let grants =
-            || self.ledger.grants(agreements, receiver, RecordType::ControlResult, version);
-        let are_photos_shared = can_have_photos(version) && grants()?.iter().any(shares_photos);
-        Ok(if are_photos_shared { self.agreements.with_photos() } else { agreements })
-    }
-
     /// Among the agreements that share `record_type`, returns the one that `partner` signed last,
     /// even if it is no longer in force.
     pub(super) fn last_signed_with(
@@ -73,6 +57,7 @@ impl AgreementView {
         };
         let signing_times = self
             .agreements
+            .as_signed()
             .iter()
             .filter(shares_type)
             .filter_map(|agreement| Some((agreement.party(partner)?.signed_ms?, agreement)));
@@ -85,14 +70,17 @@ impl AgreementView {
         &self,
         (record_type, version): &(RecordType, Version<Facts>),
     ) -> bool {
-        let mut shares = self.agreements.iter().flat_map(|it| &it.terms.shares);
+        let mut shares = self.agreements.as_signed().iter().flat_map(|it| &it.terms.shares);
         version.withdrawn.is_some() || shares.any(|share| share.record_type == *record_type)
     }
 
     /// Whether any agreement makes the sharing of an operator's details depend on the
     /// authorization: on its types, its roles or the operator's consent.
     pub(in crate::node) fn depends_on_authorizations(&self) -> bool {
-        self.agreements.iter().any(|it| is_limited_by_authorization(it) || is_for_recognition(it))
+        self.agreements
+            .as_signed()
+            .iter()
+            .any(|it| is_limited_by_authorization(it) || is_for_recognition(it))
     }
 
     /// Whether `receiver` must neither use nor retain a copy. That is the case if sharing for
@@ -105,10 +93,15 @@ impl AgreementView {
         version: &Version<Facts>,
         withheld: &[String],
     ) -> Result<bool, NodeError> {
-        if self.ledger.lacks_consent_since(&self.agreements, receiver, version)?.is_none() {
+        if self
+            .ledger
+            .lacks_consent_since(self.agreements.as_signed(), receiver, version)?
+            .is_none()
+        {
             return Ok(false);
         }
-        let grants = self.ledger.grants(&self.agreements, receiver, RecordType::Aeo, version)?;
+        let agreements = self.agreements.for_version(version);
+        let grants = self.ledger.grants(agreements, receiver, RecordType::Aeo, version)?;
         Ok(!grants
             .iter()
             .any(|grant| grant.share.withheld.iter().all(|field| withheld.contains(field))))
@@ -129,12 +122,7 @@ impl Ledger for AgreementView {
         record_type: RecordType,
         version: &Version<Facts>,
     ) -> anyhow::Result<Result<Grant<'_>, Obstacle>> {
-        Ok(self.ledger.grant(
-            self.combined_agreements(receiver, version)?,
-            receiver,
-            record_type,
-            version,
-        )?)
+        Ok(self.ledger.grant(&self.agreements, receiver, record_type, version)?)
     }
 
     fn copy_state(

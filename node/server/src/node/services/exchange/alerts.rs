@@ -12,12 +12,14 @@ use precinto_protocol::{
     identity::MemberId,
     records::Version,
 };
-use precinto_records::{Facts, RecordType};
+use precinto_records::{Facts, RecordType, Schema};
 use precinto_register::ALERT_PURPOSES;
 use serde_json::Value;
 
 use super::{AgreementView, Basis, Exchange, Subject};
-use crate::node::{health::clock::wall_clock_ms, port::internal};
+use crate::node::{
+    health::clock::wall_clock_ms, port::internal, services::ledger_state::SignedAgreements,
+};
 
 /// The part of a partner's control result that may appear in an alert.
 pub(in crate::node) struct AlertDocument {
@@ -36,11 +38,9 @@ impl Exchange {
         agreement_view: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        self.basis_chosen_by(
-            agreement_view,
-            (RecordType::ControlResult, version),
-            select_alert_basis,
-        )
+        self.basis_chosen_by(agreement_view, (RecordType::ControlResult, version), |grants| {
+            select_alert_basis(&agreement_view.agreements, grants)
+        })
     }
 
     /// Returns the fields of a partner's version that may appear in an alert. Also accepts a
@@ -54,7 +54,7 @@ impl Exchange {
         let Some(copy) = self.copy_of(version)? else { return Ok(None) };
         let subject = Subject { record_type: RecordType::ControlResult, version, newest };
         let terms = agreement_view.copy_terms(&self.member, subject, Some(&copy))?;
-        let (basis, copy) = match select_alert_basis(&terms.grants) {
+        let (basis, copy) = match select_alert_basis(&agreement_view.agreements, &terms.grants) {
             Some(basis) => (Some(basis), terms.state.is_readable().then_some(copy)),
             // No agreement in force permits an alert from this replaced version. Fall back to a
             // former agreement, so that the alert still shows which firm a retracted finding was
@@ -114,12 +114,12 @@ impl Exchange {
         {
             let version = version?;
             let grants = agreement_view.ledger.grants(
-                &agreement_view.agreements,
+                agreement_view.agreements.as_signed(),
                 &self.member,
                 record_type,
                 &version,
             )?;
-            if version.withdrawn.is_none() && select_alert_basis(&grants).is_some() {
+            if version.withdrawn.is_none() && grants.iter().any(|it| permits_alerts(it.agreement)) {
                 return Ok(version);
             }
         }
@@ -132,22 +132,20 @@ impl Exchange {
         &self,
         agreement_view: &AgreementView,
     ) -> Vec<MemberId> {
+        let record_type = RecordType::ControlResult;
+        let signed = &agreement_view.agreements;
+        let agreements = signed.for_schema(Some(Schema::newest(record_type)));
         let cannot_alert = |owner: &&MemberId| {
-            let receiver = &*self.member;
-            let record_type = RecordType::ControlResult;
-            let query = Asked { owner, receiver, record_type, facts: None };
+            let query = Asked { owner, receiver: &self.member, record_type, facts: None };
             let now_ms = wall_clock_ms();
-            let delivery_grant = match granted(&agreement_view.agreements, &query, now_ms) {
-                Ok(grant) => grant,
-                Err(obstacle) => return obstacle == Obstacle::Suspended,
+            let grants = covering(agreements, &query, now_ms);
+            let Some(delivery_grant) = signed.combine(grants.iter().copied()) else {
+                return granted(agreements, &query, now_ms).err() == Some(Obstacle::Suspended);
             };
-            let alert_grant =
-                select_alert_basis(&covering(&agreement_view.agreements, &query, now_ms))
-                    .and_then(|it| it.grant);
+            let alert_grant = select_alert_basis(signed, &grants).and_then(|it| it.grant);
             alert_grant.is_none_or(|it| hides_operators(&it)) || hides_operators(&delivery_grant)
         };
-        let parties =
-            agreement_view.agreements.iter().flat_map(|it| &it.parties).map(|it| &it.member);
+        let parties = agreements.iter().flat_map(|it| &it.parties).map(|it| &it.member);
         BTreeSet::from_iter(parties)
             .into_iter()
             .filter(|it| **it != self.member)
@@ -171,14 +169,10 @@ fn agreements_as_of(agreements: &[Agreement], time_ms: u64) -> Vec<Agreement> {
     agreements
 }
 
-/// Selects the agreement that permits alerts and withholds the fewest fields.
-fn select_alert_basis<'a>(grants: &[Grant<'a>]) -> Option<Basis<'a>> {
-    grants
-        .iter()
-        .filter(|it| permits_alerts(it.agreement))
-        .min_by_key(|it| it.share.withheld.len())
-        .copied()
-        .map(Basis::from_grant)
+/// Selects among the agreements that permit alerts: see [`SignedAgreements::combine`].
+fn select_alert_basis<'a>(signed: &'a SignedAgreements, grants: &[Grant<'a>]) -> Option<Basis<'a>> {
+    let permitting = grants.iter().copied().filter(|it| permits_alerts(it.agreement));
+    signed.combine(permitting).map(Basis::from_grant)
 }
 
 /// Whether an agreement withholds the operators, or a field that is needed to attribute a finding

@@ -184,7 +184,11 @@ fn must_erase_since(
     if version.withdrawn == Some(WithdrawalReason::Rights) {
         return Ok(Some(version.recorded_ms));
     }
-    let agreement = agreement_view.agreements.iter().filter(|it| it.id == holder.agreement);
+    let agreement = agreement_view
+        .agreements
+        .for_version(version)
+        .iter()
+        .filter(|it| it.id == holder.agreement);
     let mut shares = agreement.flat_map(|it| &it.terms.shares);
     let share = shares.find(|share| share.record_type == holder.record.record_type);
     if !agreement_view.forbids_copy(
@@ -194,7 +198,11 @@ fn must_erase_since(
     )? {
         return Ok(None);
     }
-    agreement_view.ledger.lacks_consent_since(&agreement_view.agreements, &holder.member, version)
+    agreement_view.ledger.lacks_consent_since(
+        agreement_view.agreements.as_signed(),
+        &holder.member,
+        version,
+    )
 }
 
 /// Returns the receivers of a record, each with its grant. For a partner's record, only this member
@@ -205,7 +213,7 @@ fn receiver_grants<'a>(
     record_type: RecordType,
     version: &Version<Facts>,
 ) -> Result<Vec<(&'a str, Grant<'a>)>, NodeError> {
-    let agreements = agreement_view.agreements.iter();
+    let agreements = agreement_view.agreements.as_signed().iter();
     let agreements = agreements
         .filter(|it| it.terms.shares.iter().any(|share| share.record_type == record_type));
     let is_receiver = |it: &&str| {
@@ -218,7 +226,7 @@ fn receiver_grants<'a>(
     let mut grants = Vec::new();
     for receiver in receivers {
         let terms = agreement_view.copy_terms(receiver, (record_type, version).into(), None)?;
-        let grant = terms.grants.into_iter().min_by_key(|it| it.share.withheld.len());
+        let grant = agreement_view.agreements.combine(terms.grants.into_iter());
         grants.extend(grant.filter(|_| terms.state.is_usable()).map(|grant| (receiver, grant)));
     }
     Ok(grants)

@@ -234,7 +234,7 @@ impl Exchange {
             matches!(grant, Ok(_) | Err(Suspended | Ended | RetentionOver))
                 && left_ms.into_iter().flatten().chain(expiry_ms).all(|it| it > filing.recorded_ms)
         };
-        Ok(agreement_view.agreements.iter().any(has_covered))
+        Ok(agreement_view.agreements.as_signed().iter().any(has_covered))
     }
 }
 

@@ -11,7 +11,7 @@ use precinto_protocol::{
     agreements::{Agreement, Asked, Grant, Purpose, Share, covering},
     records::Version,
 };
-use precinto_records::{Facts, RecordType};
+use precinto_records::{Facts, RecordType, sharing::withheld_count};
 
 use super::{AgreementView, Basis, Exchange};
 use crate::node::health::clock::wall_clock_ms;
@@ -30,11 +30,12 @@ impl Exchange {
         version: &Version<Facts>,
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
+        let signed = &agreement_view.agreements;
         self.basis_chosen_by(agreement_view, (RecordType::ControlResult, version), |grants| {
             let all_category_grants =
                 Vec::from_iter(grants.iter().copied().filter(|it| it.share.categories.is_empty()));
-            let Some(basis) = Basis::select(&all_category_grants, purpose) else {
-                return Basis::select(grants, purpose);
+            let Some(basis) = Basis::select(signed, &all_category_grants, purpose) else {
+                return Basis::select(signed, grants, purpose);
             };
             let query = Asked {
                 owner: &version.member,
@@ -43,17 +44,12 @@ impl Exchange {
                 facts: None,
             };
             let share = basis.grant?.share;
-            let mut shares = agreement_view.agreements.iter().flat_map(|it| &it.terms.shares);
-            let biases_rates = |agreements| {
-                hides_rated_field_in_findings(agreements, &query, &all_category_grants, share)
-            };
+            let agreements = signed.for_version(version);
+            let mut shares = agreements.iter().flat_map(|it| &it.terms.shares);
             // If the rates would be biased, set `findings_only`, which excludes the result from
-            // them. Check twice, because photos can change which agreement withholds the fewest
-            // fields. If any agreement that covers a result shares photos, then no agreement counts
-            // as withholding them. `with_photos` returns the agreements for that case.
+            // them.
             let findings_only = shares.any(|share| !share.categories.is_empty())
-                && (biases_rates(&agreement_view.agreements[..])
-                    || biases_rates(agreement_view.agreements.with_photos()));
+                && hides_rated_field_in_findings(agreements, &query, &all_category_grants, share);
             Some(Basis { findings_only, ..basis })
         })
     }
@@ -76,10 +72,10 @@ fn hides_rated_field_in_findings(
         all_category_grants.iter().any(|other| other.agreement.id == grant.agreement.id)
     };
     let fewest_withheld =
-        grants.iter().filter(has_no_category_limit).map(|it| it.share.withheld.len()).min();
+        grants.iter().filter(has_no_category_limit).map(|it| withheld_count(it.share)).min();
     grants.iter().map(|it| it.share).any(|other| {
         !other.categories.is_empty()
-            && Some(other.withheld.len()) <= fewest_withheld
+            && Some(withheld_count(other)) <= fewest_withheld
             && RATED_FIELDS.iter().any(|field| other.withholds(field) && !share.withholds(field))
     })
 }

@@ -426,7 +426,7 @@ impl Exchange {
             Some(_) if !is_newest => None,
             _ => {
                 let grant = agreement_view.ledger.grant(
-                    agreement_view.combined_agreements(member, version)?,
+                    &agreement_view.agreements,
                     member,
                     record_type,
                     version,

@@ -71,7 +71,8 @@ impl AgreementView {
                 None if facts.is_covered => false,
                 None => self.forbids_copy(holder, version, &[])?,
             };
-        let agreed_end_ms = ledger.retention_end(&self.agreements, holder, record_type, version)?;
+        let agreed_end_ms =
+            ledger.retention_end(self.agreements.as_signed(), holder, record_type, version)?;
         let ends_ms = agreed_end_ms.into_iter().chain(copy.and_then(|it| it.keep_until_ms)).min();
         facts.is_expired = ends_ms.is_some_and(|it| it <= wall_clock_ms());
         Ok(CopyTerms { state: facts.state(), grants, ends_ms })
@@ -116,6 +117,6 @@ impl AgreementView {
                     .zip(owner_ms)
                     .is_some_and(|(holder_ms, owner_ms)| holder_ms.max(owner_ms) > ordered_ms)
         };
-        Ok(!self.agreements.iter().any(is_signed_after_order))
+        Ok(!self.agreements.as_signed().iter().any(is_signed_after_order))
     }
 }

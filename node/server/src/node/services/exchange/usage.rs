@@ -16,7 +16,10 @@ use super::{AgreementView, Exchange, terms_of, vault_error};
 use crate::node::{
     health::clock::wall_clock_ms,
     port::internal,
-    services::{cursor::RecordKey, ledger_state::LedgerState},
+    services::{
+        cursor::RecordKey,
+        ledger_state::{LedgerState, SignedAgreements},
+    },
 };
 
 /// Number of commitments that are looked up in the vault in one batch. They take 1 MiB.
@@ -51,14 +54,18 @@ impl<'a> Basis<'a> {
         }
     }
 
-    /// Selects the agreement that withholds the fewest fields. If `purpose` is set, considers only
-    /// agreements with that purpose, and prefers one that also shares results without findings.
-    pub(super) fn select(grants: &[Grant<'a>], purpose: Option<Purpose>) -> Option<Basis<'a>> {
-        let has_purpose = |grant: &&Grant<'a>| {
-            purpose.is_none_or(|wanted| grant.agreement.terms.purposes.contains(&wanted))
-        };
-        let bases = grants.iter().filter(has_purpose).map(|grant| Basis::from_grant(*grant));
-        bases.min_by_key(|it| (purpose.is_some() && it.findings_only(), it.withheld().len()))
+    /// Selects the agreement that withholds the fewest fields: see [`SignedAgreements::combine`].
+    /// If `purpose` is set, considers only agreements with that purpose, and prefers those that
+    /// also share results without findings.
+    pub(super) fn select(
+        signed: &'a SignedAgreements,
+        grants: &[Grant<'a>],
+        purpose: Option<Purpose>,
+    ) -> Option<Basis<'a>> {
+        let candidates = grants.iter().copied().filter(|it| has_purpose(it, purpose));
+        let unlimited =
+            candidates.clone().filter(|it| purpose.is_some() && it.share.categories.is_empty());
+        signed.combine(unlimited).or_else(|| signed.combine(candidates)).map(Basis::from_grant)
     }
 
     /// Returns the id of the agreement; `None` if this member owns the record.
@@ -119,6 +126,11 @@ impl<'a> Basis<'a> {
         }
         Ok(())
     }
+}
+
+/// Whether a grant's agreement has a purpose. `None` stands for any purpose.
+pub(super) fn has_purpose(grant: &Grant<'_>, purpose: Option<Purpose>) -> bool {
+    purpose.is_none_or(|wanted| grant.agreement.terms.purposes.contains(&wanted))
 }
 
 /// Removes the values at a path; `*` matches every field or array entry.
@@ -190,7 +202,7 @@ impl Exchange {
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         self.basis_chosen_by(agreement_view, (record_type, version), |grants| {
-            Basis::select(grants, purpose)
+            Basis::select(&agreement_view.agreements, grants, purpose)
         })
     }
 

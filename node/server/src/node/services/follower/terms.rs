@@ -87,7 +87,8 @@ impl Terms {
         types: &[RecordType],
         now_ms: u64,
     ) -> Result<Terms, NodeError> {
-        let parties = view.agreements.iter().flat_map(|it| &it.parties).map(|it| &it.member);
+        let parties =
+            view.agreements.as_signed().iter().flat_map(|it| &it.parties).map(|it| &it.member);
         let mut terms = Terms::default();
         for partner in BTreeSet::from_iter(parties.filter(|it| *it != member)) {
             let own = includes_own.then_some((member, partner));
@@ -96,7 +97,8 @@ impl Terms {
                     view.ledger.copy_erasure_ordered_ms(receiver, owner, None)?;
                 for record_type in types {
                     let direction = (*record_type, owner.clone(), receiver.clone());
-                    let agreed = DirectionTerms::new(&view.agreements, &direction, now_ms);
+                    let agreed =
+                        DirectionTerms::new(view.agreements.as_signed(), &direction, now_ms);
                     terms
                         .by_direction
                         .insert(direction, DirectionTerms { erasure_ordered_ms, ..agreed });

@@ -21,7 +21,7 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{LedgerState, key, or_internal};
+use super::{LedgerState, SignedAgreements, key, or_internal};
 use crate::node::health::clock::wall_clock_ms;
 
 /// The authorization to which an operator's details belong.
@@ -34,24 +34,24 @@ struct CurrentAuthorization {
 }
 
 impl LedgerState {
-    /// Returns the agreement under which `receiver` may receive a version now, or the [`Obstacle`]
-    /// that prevents the delivery.
+    /// Returns the agreement under which `receiver` may receive a version now, with the combined
+    /// terms of all covering agreements. Otherwise returns the [`Obstacle`] to the delivery.
     pub(in crate::node) fn grant<'a>(
         &self,
-        agreements: &'a [Agreement],
+        signed: &'a SignedAgreements,
         receiver: &str,
         record_type: RecordType,
         version: &Version<Facts>,
     ) -> Result<Result<Grant<'a>, Obstacle>, NodeError> {
-        let rule = |query: &Asked<'_>| granted(agreements, query, wall_clock_ms());
-        let grant = self.apply_rule(agreements, receiver, record_type, version, rule)?;
-        if !grant.is_ok_and(|it| is_for_recognition(it.agreement)) {
-            return Ok(grant);
+        let agreements = signed.for_version(version);
+        let grants = self.grants(agreements, receiver, record_type, version)?;
+        if let Some(grant) = signed.combine(grants.into_iter()) {
+            return Ok(Ok(grant));
         }
-        // The selected agreement may need the operator's consent. Select again, among the
-        // agreements that remain after the consent rule.
-        let grants = self.grants(agreements, receiver, record_type, version)?.into_iter();
-        Ok(grants.min_by_key(|it| it.share.withheld.len()).ok_or(Obstacle::OutOfScope))
+        let rule = |query: &Asked<'_>| granted(agreements, query, wall_clock_ms());
+        let refusal = self.apply_rule(agreements, receiver, record_type, version, rule)?;
+        // If an agreement covers the version, only the operator's consent is missing.
+        Ok(Err(refusal.err().unwrap_or(Obstacle::OutOfScope)))
     }
 
     /// Returns all agreements that cover a version of a record for another member now.

@@ -1,37 +1,46 @@
 //! A member's agreements, with the fields that each one withholds from a given version of a record.
 //!
-//! An agreement lists the fields that it withholds, so a field added by a later schema would be
-//! shared although nobody decided to share it. The photos of a control result therefore count as
-//! withheld unless the agreement has [`Share::WITH_PHOTOS`]. This does not affect results whose
-//! schema has no photos.
-//!
-//! In general, a record is delivered under the one agreement that withholds the fewest fields.
-//! Photos are an exception: they are delivered if any agreement that covers the result shares them.
+//! The rules are those of [`precinto_records::sharing`]. This module applies them to the agreements
+//! of one ledger state, and caches the results.
 
-use std::{ops::Deref, sync::OnceLock};
+use std::{borrow::Cow, sync::OnceLock};
 
 use precinto_protocol::{
-    agreements::{Agreement, Grant, Share},
+    agreements::{Agreement, Grant, Share, annex::Clause},
     records::Version,
 };
-use precinto_records::{Facts, RecordType, Schema};
+use precinto_records::{
+    Facts, RecordType, Schema,
+    sharing::{accepted_version, combine, effective_share},
+};
 
-/// The agreements that a member has signed. `Deref` gives the agreements for records that cannot
-/// have photos. For any other record, use [`SignedAgreements::for_version`].
+/// The agreements that a member has signed.
 #[derive(Default)]
 pub(in crate::node) struct SignedAgreements {
-    all: Vec<Agreement>,
-    /// Whether each agreement shares photos.
-    shares_photos: Vec<bool>,
-    /// Cache of [`Self::with_unshared_photos_withheld`].
-    with_unshared_photos_withheld: OnceLock<Vec<Agreement>>,
-    /// Cache of [`Self::with_photos`].
-    with_photos: OnceLock<Vec<Agreement>>,
+    signed: Vec<Agreement>,
+    /// The annex of each agreement; empty if it has none.
+    annexes: Vec<Vec<Clause>>,
+    /// The agreements as they apply to each version of a schema.
+    by_schema_version: Cache<(u32, Vec<Agreement>)>,
+    /// The terms that [`SignedAgreements::combine`] has made of several agreements.
+    combined_shares: Cache<Share>,
 }
 
-/// Whether a version is a control result whose schema has photos.
-pub(in crate::node) fn can_have_photos(version: &Version<Facts>) -> bool {
-    matches!(version.facts, Facts::Control(_)) && Schema::allows_photos(version.schema)
+/// A list that only grows, so that references to its entries stay valid. It has a few entries.
+struct Cache<T>(OnceLock<Box<(T, Cache<T>)>>);
+
+impl<T> Default for Cache<T> {
+    fn default() -> Self {
+        Cache(OnceLock::new())
+    }
+}
+
+impl<T> Cache<T> {
+    /// Returns the entry that `is_wanted`. If there is none, `create` must return one.
+    fn get_or_insert(&self, is_wanted: impl Fn(&T) -> bool, create: impl Fn() -> T) -> &T {
+        let (entry, rest) = &**self.0.get_or_init(|| Box::new((create(), Cache::default())));
+        if is_wanted(entry) { entry } else { rest.get_or_insert(is_wanted, create) }
+    }
 }
 
 /// Whether a grant includes photos. The grant must come from the agreements that
@@ -40,62 +49,61 @@ pub(in crate::node) fn shares_photos(grant: &Grant<'_>) -> bool {
     !grant.share.withholds(Share::PHOTOS)
 }
 
-/// Returns the agreement's terms for control results, if it shares them.
-fn control_result_share(agreement: &mut Agreement) -> Option<&mut Share> {
-    agreement.terms.shares.iter_mut().find(|it| it.record_type == RecordType::ControlResult)
-}
-
 impl SignedAgreements {
-    pub(super) fn new(mut agreements: Vec<Agreement>) -> SignedAgreements {
-        // `take_photos` removes the marker `WITH_PHOTOS`, and returns whether it was present.
-        let shares_photos = agreements
-            .iter_mut()
-            .map(|it| control_result_share(it).is_some_and(Share::take_photos));
-        SignedAgreements {
-            shares_photos: shares_photos.collect(),
-            all: agreements,
-            ..SignedAgreements::default()
-        }
+    pub(super) fn new(agreements: Vec<(Agreement, Vec<Clause>)>) -> SignedAgreements {
+        let (signed, annexes) = agreements.into_iter().unzip();
+        SignedAgreements { signed, annexes, ..SignedAgreements::default() }
     }
 
-    /// Returns the agreements, each with the fields that it withholds from `version`.
+    /// Returns the agreements as the parties signed them, for their parties, periods and scope.
+    /// Their `withheld` lists are incomplete: only [`SignedAgreements::for_version`] says which
+    /// fields an agreement shares.
+    pub(in crate::node) fn as_signed(&self) -> &[Agreement] {
+        &self.signed
+    }
+
+    /// Returns the agreements, each with the fields that it withholds from `version`. Only their
+    /// terms for the type of that record apply.
     pub(in crate::node) fn for_version(&self, version: &Version<Facts>) -> &[Agreement] {
-        if can_have_photos(version) { self.with_unshared_photos_withheld() } else { &self.all }
+        self.for_schema(Schema::find_by_hash(version.schema))
     }
 
-    /// Returns a copy of the agreements in which none withholds photos. Use it for a result if any
-    /// agreement that covers the result shares photos.
-    pub(in crate::node) fn with_photos(&self) -> &[Agreement] {
-        self.with_photos.get_or_init(|| {
-            let mut agreements = self.all.clone();
-            for share in agreements.iter_mut().filter_map(control_result_share) {
-                share.withheld.retain(|it| it != Share::PHOTOS);
-            }
-            agreements
-        })
-    }
-
-    /// Returns the agreements as they apply to a control result that can have photos.
-    fn with_unshared_photos_withheld(&self) -> &[Agreement] {
-        self.with_unshared_photos_withheld.get_or_init(|| {
-            let mut agreements = self.all.clone();
-            let without_photos =
-                agreements.iter_mut().zip(&self.shares_photos).filter(|(_, shares)| !**shares);
-            for share in without_photos.filter_map(|(agreement, _)| control_result_share(agreement))
-            {
-                if !share.withholds(Share::PHOTOS) {
-                    share.withheld.push(Share::PHOTOS.into());
+    /// Like [`SignedAgreements::for_version`], for any record of a schema. `None` stands for an
+    /// unknown schema, which may have every added field.
+    pub(in crate::node) fn for_schema(&self, schema: Option<&Schema>) -> &[Agreement] {
+        let schema_version = schema.map_or(u32::MAX, |it| it.version);
+        let create = || {
+            let mut agreements = self.signed.clone();
+            for (agreement, annex) in agreements.iter_mut().zip(&self.annexes) {
+                for share in &mut agreement.terms.shares {
+                    *share = effective_share(share, annex, schema_version);
                 }
             }
-            agreements
-        })
+            (schema_version, agreements)
+        };
+        &self.by_schema_version.get_or_insert(|(key, _)| *key == schema_version, create).1
     }
-}
 
-impl Deref for SignedAgreements {
-    type Target = [Agreement];
+    /// Selects the grant that applies, and adds the photos and annexed fields that the other grants
+    /// share: see [`combine`].
+    pub(in crate::node) fn combine<'a>(
+        &'a self,
+        mut grants: impl Iterator<Item = Grant<'a>> + Clone,
+    ) -> Option<Grant<'a>> {
+        let (position, share) = combine(grants.clone().map(|it| it.share))?;
+        let share = match share {
+            Cow::Borrowed(share) => share,
+            Cow::Owned(share) => {
+                self.combined_shares.get_or_insert(|it| *it == share, || share.clone())
+            }
+        };
+        Some(Grant { share, ..grants.nth(position)? })
+    }
 
-    fn deref(&self) -> &[Agreement] {
-        &self.all
+    /// Returns the newest version of a type's schema that an agreement's annex accepts, or 0.
+    pub(in crate::node) fn accepted_version(&self, id: &str, record_type: RecordType) -> u32 {
+        let mut annexes = self.signed.iter().zip(&self.annexes);
+        let annex = annexes.find(|(agreement, _)| agreement.id == id);
+        annex.map_or(0, |(_, clauses)| accepted_version(clauses, record_type))
     }
 }

@@ -45,6 +45,8 @@ impl Inner {
         let ledger = self.ledger()?;
         let schema = (record_type, self.schema(record_type)?);
         let mut named_models = NamedModels::default();
+        let member = self.node.member();
+        let signed = ledger.agreements(&member)?;
         let check =
             |(submission, record): (&Submission, Result<Record, FilingError>)| -> CheckResult {
                 let record = record?;
@@ -53,6 +55,7 @@ impl Inner {
                     self.compare(&ledger, &record_ref, current.as_ref(), submission)?;
                 let mut warnings = record.warnings();
                 warnings.extend(named_models.warning(&self.exchange, (&ledger, keys), &record)?);
+                warnings.extend(super::unaccepted::warning(&signed, &member, &record));
                 Ok(Comparison { warnings, ..comparison })
             };
         Ok(documents.iter().zip(self.validate(schema, documents)).map(check).collect())

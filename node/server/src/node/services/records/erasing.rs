@@ -100,8 +100,11 @@ impl Inner {
                 let message = format!("{owner} has no record {id} of this type");
                 return Err(NodeError::new(codes::UNKNOWN_RECORD, message));
             }
-        } else if let Some(agreement) =
-            agreement_view.agreements.iter().find(|it| self.may_deliver(&agreement_view, it, owner))
+        } else if let Some(agreement) = agreement_view
+            .agreements
+            .as_signed()
+            .iter()
+            .find(|it| self.may_deliver(&agreement_view, it, owner))
         {
             let message = format!(
                 "the agreement {} with {owner} has not ended, and would deliver further records",
@@ -130,6 +133,7 @@ impl Inner {
             |it| matches!(state(it), Ok(()) | Err(Obstacle::Suspended | Obstacle::Ended));
         let mut successors = agreement_view
             .agreements
+            .as_signed()
             .iter()
             .filter(|it| it.terms.replaces.as_ref() == Some(&agreement.id));
         matches!(state(agreement), Ok(()) | Err(Obstacle::Suspended | Obstacle::NotYetValid))

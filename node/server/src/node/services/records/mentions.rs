@@ -99,8 +99,8 @@ impl Inner {
         };
         let agreement_ids =
             notarized.iter().flat_map(|(_, _, sharing)| sharing).flat_map(|it| &it.agreements);
-        let covering_agreements =
-            agreement_ids.flat_map(|id| agreement_view.agreements.iter().find(|it| it.id == *id));
+        let covering_agreements = agreement_ids
+            .flat_map(|id| agreement_view.agreements.as_signed().iter().find(|it| it.id == *id));
         // Collect each agreement's terms for onward transfer.
         let onward = covering_agreements.map(|it| it.terms.onward).collect();
         Ok(Some(MentioningDocument {

@@ -36,6 +36,7 @@ mod scans;
 mod sending;
 mod table_reading;
 pub(in crate::node) mod tables;
+pub(super) mod unaccepted;
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -60,7 +61,7 @@ use precinto_protocol::{
     tables::{Publish, TableVersion},
     transaction::TransactionId,
 };
-use precinto_records::{Checker, Facts, RecordType};
+use precinto_records::{Checker, Facts, Problem, RecordType};
 use precinto_register::Mention;
 use tokio::sync::watch;
 use zeroize::Zeroizing;
@@ -195,6 +196,14 @@ impl RecordsPort for RecordService {
             })
             .await
         })
+    }
+
+    fn sharing_warnings(
+        &self,
+        record_type: RecordType,
+        documents: Vec<String>,
+    ) -> PortFuture<'_, Vec<Option<Problem>>> {
+        Box::pin(self.blocking(move |inner| inner.sharing_warnings(record_type, &documents)))
     }
 
     fn label_tables(&self) -> BoxFuture<'_, Arc<LabelTables>> {

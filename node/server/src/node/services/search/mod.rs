@@ -229,7 +229,10 @@ impl SearchPort for Indexes {
     fn agreements(&self) -> PortFuture<'_, Vec<Agreement>> {
         let exchange = self.exchange.clone();
         Box::pin(owner::blocking(move || {
-            Ok(AgreementView::newest(&exchange.ledger, &exchange.member)?.agreements.to_vec())
+            Ok(AgreementView::newest(&exchange.ledger, &exchange.member)?
+                .agreements
+                .as_signed()
+                .to_vec())
         }))
     }
 

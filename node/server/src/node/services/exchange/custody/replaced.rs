@@ -83,8 +83,8 @@ impl Custody<'_> {
         let record = RecordKey::of(newest).into_record_ref(record_type);
         let is_own = newest.member == *self.member;
         let order = agreement_view.ledger.erase_replaced_order(&record)?;
-        let may_expire =
-            !is_own && agreement_view.agreements.iter().any(|it| it.terms.keep_days.is_some());
+        let may_expire = !is_own
+            && agreement_view.agreements.as_signed().iter().any(|it| it.terms.keep_days.is_some());
         if order.is_none() && !may_expire {
             return Ok(false);
         }

@@ -23,7 +23,7 @@ fn keeping(days: u32) -> Terms {
 fn retention_end(channel: &mut Channel, version: &Version<Facts>) -> Option<u64> {
     let state = channel.state();
     let signed = state.agreements(RECEIVER).unwrap();
-    state.retention_end(&signed, RECEIVER, RESULT, version).unwrap()
+    state.retention_end(signed.as_signed(), RECEIVER, RESULT, version).unwrap()
 }
 
 #[test]
@@ -34,12 +34,13 @@ fn a_members_agreements_include_only_those_that_it_signed() {
     channel.propose("c", &[THIRD], sharing(RESULT, &[]));
     channel.change(THIRD, "sign", "c");
     let state = channel.state();
-    let signed_by =
-        |it| Vec::from_iter(state.agreements(it).unwrap().iter().map(|it| it.id.clone()));
+    let signed_by = |it| {
+        Vec::from_iter(state.agreements(it).unwrap().as_signed().iter().map(|it| it.id.clone()))
+    };
     assert_eq!(signed_by(OWNER), ["a", "b", "c"]);
     assert_eq!(signed_by(RECEIVER), ["a"]);
     assert_eq!(signed_by(THIRD), ["c"]);
-    assert!(Channel::without_contracts().state().agreements(OWNER).unwrap().is_empty());
+    assert!(Channel::without_contracts().state().agreements(OWNER).unwrap().as_signed().is_empty());
 }
 
 #[test]
@@ -120,7 +121,7 @@ fn a_removed_member_has_left_its_agreements() {
     assert_eq!(channel.decision(&result), Err(Obstacle::Ended));
     let signed = channel.state().agreements(OWNER).unwrap();
     assert_eq!(
-        Vec::from_iter(signed[0].parties.iter().map(|it| it.left_ms)),
+        Vec::from_iter(signed.as_signed()[0].parties.iter().map(|it| it.left_ms)),
         [None, Some(removed_ms)]
     );
 }

@@ -343,7 +343,7 @@ impl Channel {
     ) -> Result<String, Obstacle> {
         let state = self.state();
         let signed = state.agreements(member).unwrap();
-        let grant = state.grant(signed.for_version(version), RECEIVER, type_of(version), version);
+        let grant = state.grant(&signed, RECEIVER, type_of(version), version);
         grant.unwrap().map(|it| describe(&it))
     }
 

@@ -95,7 +95,8 @@ impl Channel {
 
     fn lacks_consent_since(&mut self, receiver: &str, version: &Version<Facts>) -> Option<u64> {
         let state = self.state();
-        state.lacks_consent_since(&state.agreements(OWNER).unwrap(), receiver, version).unwrap()
+        let signed = state.agreements(OWNER).unwrap();
+        state.lacks_consent_since(signed.as_signed(), receiver, version).unwrap()
     }
 
     /// Checks that the details have been withheld since day `since`, or else are granted.

@@ -3,6 +3,7 @@
 //! Grants depend on the wall clock, so the tests count days from today.
 
 mod agreements;
+mod annexes;
 mod channel;
 mod consent;
 mod erasures;

@@ -7,14 +7,15 @@ use precinto_protocol::{
 use precinto_records::{Facts, Schema};
 
 use super::channel::{
-    Channel, DETAILS, OWNER, RECEIVER, RESULT, control_result, describe, granted, record, sharing,
+    Channel, DETAILS, OWNER, RECEIVER, RESULT, control_result, granted, record, sharing,
 };
-use crate::node::services::ledger_state::{can_have_photos, shares_photos};
+use crate::node::services::ledger_state::shares_photos;
 
 /// Returns a channel with result 1, whose schema has photos.
 fn with_result() -> (Channel, Version<Facts>) {
     let mut channel = Channel::new();
-    let result = Notarize { schema: Schema::newest(RESULT).hash(), ..control_result(1, 1) };
+    let schema = Schema::find_by_name("control-result/2").unwrap().hash();
+    let result = Notarize { schema, ..control_result(1, 1) };
     channel.call(control::CONTRACT, OWNER, "notarize", &result);
     let result = channel.newest(&record(OWNER, RESULT, 1));
     (channel, result)
@@ -26,14 +27,6 @@ fn photos_by_grant(channel: &mut Channel, result: &Version<Facts>) -> Vec<bool> 
     let signed = state.agreements(OWNER).unwrap();
     let grants = state.grants(signed.for_version(result), RECEIVER, RESULT, result).unwrap();
     grants.iter().map(shares_photos).collect()
-}
-
-#[test]
-fn only_control_results_of_a_later_schema_can_have_photos() {
-    let (mut channel, result) = with_result();
-    assert!(can_have_photos(&result));
-    assert!(!can_have_photos(&channel.file_result(OWNER, 2)));
-    assert!(!can_have_photos(&channel.file_details(1)));
 }
 
 #[test]
@@ -91,9 +84,6 @@ fn adding_photos_to_the_agreements_releases_no_other_field() {
     let (mut channel, result) = with_result();
     channel.agree("a", sharing(RESULT, &["/author", Share::PHOTOS]));
     channel.agree("b", sharing(RESULT, &[Share::WITH_PHOTOS, "/author", "/notes"]));
-    let state = channel.state();
-    let signed = state.agreements(OWNER).unwrap();
-    let grants = state.grants(signed.with_photos(), RECEIVER, RESULT, &result).unwrap();
-    assert_eq!(Vec::from_iter(grants.iter().map(describe)), ["a /author", "b /author /notes"]);
-    assert_eq!(signed[0].terms.shares[0].withheld, ["/author", Share::PHOTOS]);
+    assert_eq!(channel.decision(&result), granted("a /author"));
+    assert_eq!(channel.grants(&result), ["a /author /photos", "b /author /notes"]);
 }

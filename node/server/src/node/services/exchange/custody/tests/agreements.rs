@@ -42,12 +42,12 @@ fn photos_are_delivered_if_any_covering_agreement_shares_them() {
     let version = world.file(OWN, RESULT, 1);
     let withheld = |world: &World, receiver| {
         let view = world.view();
-        view.grant(receiver, RESULT, &version).unwrap().map(|it| it.share.withheld.clone())
+        view.grant(receiver, RESULT, &version).unwrap().map(|it| it.share.withholds(Share::PHOTOS))
     };
-    assert_eq!(withheld(&world, PARTNER), Ok(vec![Share::PHOTOS.into()]));
+    assert_eq!(withheld(&world, PARTNER), Ok(true));
     assert_eq!(withheld(&world, THIRD), Err(Obstacle::NoAgreement));
     world.agree(&withholding("b", &[Share::WITH_PHOTOS, "/office", "/remarks"]));
-    assert_eq!(withheld(&world, PARTNER), Ok(Vec::new()));
+    assert_eq!(withheld(&world, PARTNER), Ok(false));
 }
 
 #[test]

@@ -1,13 +1,17 @@
 //! The differences between an agreement and the successor that replaces it.
 
-use precinto_protocol::{
-    agreements::{Agreement, Share, Terms},
-    commitment::RecordType,
-};
+use precinto_protocol::agreements::{Agreement, Share, Terms, annex::Clause};
 use precinto_wire::agreements::TermChange;
 
-/// Returns the differences between an agreement and a successor with these parties and terms.
-pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<TermChange> {
+use super::annexes::newest_share;
+
+/// Returns the differences between an agreement and a successor with these parties and terms. Each
+/// comes with the clauses of its annex.
+pub(super) fn changes(
+    (old, old_annex): (&Agreement, &[Clause]),
+    parties: &[String],
+    (new, new_annex): (&Terms, &[Clause]),
+) -> Vec<TermChange> {
     let types = |terms: &Terms| Vec::from_iter(terms.shares.iter().map(|it| it.record_type));
     let old_parties = Vec::from_iter(old.parties.iter().map(|it| it.member.clone()));
     let old = &old.terms;
@@ -28,7 +32,9 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
     for share in &new.shares {
         let before = old.shares.iter().find(|it| it.record_type == share.record_type);
         let record_type = Some(share.record_type.to_string());
-        let changes = before.map(|it| share_changes(it, share)).unwrap_or_default();
+        let compare =
+            |it| share_changes(&newest_share(it, old_annex), &newest_share(share, new_annex));
+        let changes = before.map(compare).unwrap_or_default();
         all_changes.extend(
             changes.into_iter().map(|it| TermChange { record_type: record_type.clone(), ..it }),
         );
@@ -83,13 +89,12 @@ fn filter_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> 
     vec![TermChange { except: true, ..change(effect, term, only_in(filter, &[])) }]
 }
 
+/// Compares the effective terms for one record type.
 fn share_changes(old: &Share, new: &Share) -> Vec<TermChange> {
-    let [old, new] = [old, new].map(with_photos_as_field);
     let newly_shared = |after: &Share, before: &Share| {
         Vec::from_iter(before.withheld.iter().filter(|it| !after.withholds(it)).cloned())
     };
-    let mut fields =
-        added_and_removed("fields", newly_shared(&new, &old), newly_shared(&old, &new));
+    let mut fields = added_and_removed("fields", newly_shared(new, old), newly_shared(old, new));
     // If a newly shared field has nested fields that stay withheld, list those too.
     if let Some(added) = fields.iter_mut().find(|it| it.effect == "adds") {
         // This temporary `Share` only serves to match paths: its `withholds` is true for the added
@@ -108,36 +113,22 @@ fn share_changes(old: &Share, new: &Share) -> Vec<TermChange> {
     .concat()
 }
 
-/// Returns a copy of `share` in which photos are an ordinary field. The copy lists the photos in
-/// `withheld`, unless the parties chose to share them.
-fn with_photos_as_field(share: &Share) -> Share {
-    let mut share = share.clone();
-    // A special entry in `withheld` marks that photos are shared. `take_photos` removes that entry,
-    // and returns whether it was present.
-    if !share.take_photos()
-        && share.record_type == RecordType::ControlResult
-        && !share.withholds(Share::PHOTOS)
-    {
-        share.withheld.push(Share::PHOTOS.into());
-    }
-    share
-}
-
 #[cfg(test)]
 mod tests {
-    use precinto_protocol::records::Category;
+    use precinto_protocol::{commitment::RecordType, records::Category};
 
     use super::*;
 
-    fn share(withheld: &[&str], categories: &[Category]) -> Share {
-        Share {
+    fn share(withheld: &[&str], categories: &[Category], annex: &[Clause]) -> Share {
+        let share = Share {
             record_type: RecordType::ControlResult,
             withheld: withheld.iter().map(|it| (*it).into()).collect(),
             chapters: Vec::new(),
             categories: categories.into(),
             aeo_types: Vec::new(),
             aeo_roles: Vec::new(),
-        }
+        };
+        newest_share(&share, annex)
     }
 
     fn describe_changes(old: &Share, new: &Share) -> Vec<String> {
@@ -160,8 +151,8 @@ mod tests {
 
     #[test]
     fn changes_list_added_and_removed_fields_and_categories() {
-        let narrow = share(&["/author", "/place"], &[Category::Narcotics]);
-        let wide = share(&[Share::WITH_PHOTOS, "/author/remarks", "/place"], &[]);
+        let narrow = share(&["/author", "/place"], &[Category::Narcotics], &[]);
+        let wide = share(&[Share::WITH_PHOTOS, "/author/remarks", "/place"], &[], &[]);
         assert_eq!(
             describe_changes(&narrow, &wide),
             [
@@ -174,5 +165,15 @@ mod tests {
             ["removes fields /author /photos", "removes categories except narcotics"]
         );
         assert_eq!(describe_changes(&narrow, &narrow), [""; 0]);
+    }
+
+    #[test]
+    fn a_successor_lists_only_the_fields_that_its_annex_really_adds() {
+        let annex = [Clause::schema("control-result/3".into())];
+        let old = share(&["/operators"], &[], &[]);
+        let new = share(&["/operators", "/vessels"], &[], &annex);
+        let fields = "fields /vehicles /seal_numbers /transport_documents";
+        assert_eq!(describe_changes(&old, &new), [format!("adds {fields}")]);
+        assert_eq!(describe_changes(&new, &old), [format!("removes {fields}")]);
     }
 }

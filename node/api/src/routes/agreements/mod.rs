@@ -1,6 +1,10 @@
 //! Agreements on sharing records, and the access that they grant.
 
-use std::{collections::BTreeSet, str::FromStr, sync::Arc};
+mod annexes;
+mod changes;
+mod forms;
+
+use std::{collections::BTreeMap, sync::Arc};
 
 use axum::{Json, extract::State};
 use precinto_member::clock::now_ms;
@@ -8,31 +12,34 @@ use precinto_ports::{NodePort, OfficerCall, codes};
 use precinto_protocol::{
     agreements::{
         Agreement, AgreementPage, AgreementQuery, Asked, CONTRACT, Change, Grant, ListQuery, Party,
-        Propose, Purpose, Share, Terms, binds_all, granted,
+        Share, Terms,
+        annex::{ProposeWithAnnex, SignWithAnnex},
+        binds_all, covering, granted,
     },
     cbor,
     commitment::RecordType,
     identity::Role,
-    names::UnknownName,
 };
-use precinto_records::{FILEABLE_TYPES, Schema};
+use precinto_records::{FILEABLE_TYPES, sharing::combine};
 use precinto_register::ALERT_PURPOSES;
 use precinto_wire::agreements::TermChange;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    agreement_changes::changes,
-    common::{
-        calls::{CommandResult, Submitted, query_contract, submit_and_wait},
-        fields::{FieldError, check_text_length, date, hash, parse_enum, parse_enum_set},
-    },
+use self::{
+    annexes::{Annexes, also_withheld, newest_share},
+    changes::changes,
+    forms::{AgreementForm, ShareForm, TermsForm},
+};
+use super::common::{
+    calls::{CommandResult, Submitted, query_contract, submit_and_wait},
+    fields::{FieldError, check_text_length, hash},
 };
 use crate::{
     access::auth::Caller,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
-    model::{ConsistencyParam, WaitParams},
+    model::{ConsistencyParam, WaitFor, WaitParams},
 };
 
 /// The role in which a member concludes, suspends and leaves agreements.
@@ -40,197 +47,6 @@ const ROLE: Role = Role::Supervisor;
 
 /// Number of agreements that one query of the contract returns.
 const PAGE_SIZE: u32 = 100;
-
-/// The terms of an agreement. The terms are immutable: different terms require a new agreement.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct TermsForm {
-    /// The records that each party shares with the other parties. May be empty if `text` is set:
-    /// the parties then approve only that text, such as the plan of a federated training run.
-    shares: Vec<ShareForm>,
-    /// Permitted purposes of use: `mutual-recognition`, `risk-model-training`, `operator-training`,
-    /// `joint-operation`.
-    #[schema(example = json!(["risk-model-training"]))]
-    purposes: Vec<String>,
-    /// First day (UTC) of validity.
-    #[schema(format = Date, example = "2026-01-01")]
-    valid_from: String,
-    /// Last day (UTC) of validity; absent if the agreement has no end date.
-    #[schema(format = Date)]
-    #[serde(default)]
-    valid_until: Option<String>,
-    /// SHA-256 of the legal text, 64 hexadecimal characters.
-    #[serde(default)]
-    text: Option<String>,
-    /// Retention period at a receiver, in days after the record was recorded. If absent, a receiver
-    /// retains the record for as long as the owner allows.
-    #[serde(default)]
-    keep_days: Option<u32>,
-    /// Id of an agreement that this agreement replaces between the parties that sign the new one.
-    #[serde(default)]
-    replaces: Option<String>,
-    /// Rule for onward transfer of records by a receiver: `with-consent` (allowed with the owner's
-    /// consent) or `national-authorities` (allowed to other authorities of the receiver's country).
-    /// If absent, onward transfer is not allowed.
-    #[serde(default)]
-    onward: Option<String>,
-    /// Whether each party needs four-eyes approval: one supervisor initials the agreement, and
-    /// another supervisor signs within seven days.
-    #[serde(default)]
-    two_persons: bool,
-}
-
-/// The rule for sharing records of one type.
-#[derive(Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct ShareForm {
-    /// Record type: `aeo`, `control-result` or `reference-data`.
-    #[serde(rename = "type")]
-    #[schema(example = "control-result")]
-    record_type: String,
-    /// Fields that are not shared, as JSON pointers. A pointer includes all nested fields, and `*`
-    /// matches every entry of an array.
-    #[serde(default)]
-    #[schema(example = json!(["/author", "/lines/*/value"]))]
-    withheld: Vec<String>,
-    /// Whether the photos of control results are shared. Photos are withheld unless this is `true`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    photos: bool,
-    /// Only control results for goods in these HS chapters. If empty, all chapters.
-    #[serde(default)]
-    chapters: Vec<u8>,
-    /// Only records with an irregularity in one of these categories. If empty, all records.
-    #[serde(default)]
-    categories: Vec<String>,
-    /// Only details of operators with an authorization of one of these types. If empty, all types.
-    #[serde(default)]
-    #[schema(example = json!(["AEOS"]))]
-    aeo_types: Vec<String>,
-    /// Only details of operators with an authorization for one of these roles. If empty, all roles.
-    #[serde(default)]
-    aeo_roles: Vec<String>,
-}
-
-/// An agreement to propose.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct AgreementForm {
-    /// A new id: 1 to 32 lower-case letters, digits and hyphens.
-    #[schema(example = "seizures-2026")]
-    id: String,
-    /// Member ids of two or more parties, including this node's member.
-    #[schema(example = json!(["br-rfb", "uy-dna"]))]
-    parties: Vec<String>,
-    terms: TermsForm,
-}
-
-impl AgreementForm {
-    fn read(self) -> Result<Propose, FieldError> {
-        let parties: BTreeSet<String> = self.parties.into_iter().collect();
-        let id = check_text_length("id", &self.id)?.into();
-        Ok(Propose { id, parties: parties.into_iter().collect(), terms: self.terms.read()? })
-    }
-}
-
-impl TermsForm {
-    fn read(self) -> Result<Terms, FieldError> {
-        let shares = self.shares.into_iter().map(ShareForm::read);
-        let mut shares = shares.collect::<Result<Vec<_>, _>>()?;
-        shares.sort_by_key(|share| share.record_type);
-        let until = self.valid_until.as_deref();
-        let text = self.text.as_deref();
-        Ok(Terms {
-            shares,
-            purposes: parse_enum_set::<Purpose>("purposes", &self.purposes)?,
-            valid_from: date("valid_from", &self.valid_from)?,
-            valid_until: until.map(|it| date("valid_until", it)).transpose()?,
-            text: text.map(|it| hash("text", it)).transpose()?,
-            keep_days: self.keep_days,
-            replaces: self.replaces,
-            onward: self.onward.map(|it| parse_enum("onward", &it)).transpose()?,
-            two_persons: self.two_persons.then_some(true),
-        })
-    }
-}
-
-impl ShareForm {
-    fn read(self) -> Result<Share, FieldError> {
-        let record_type = parse_enum::<RecordType>("type", &self.record_type)?;
-        if !FILEABLE_TYPES.contains(&record_type) {
-            let known = FILEABLE_TYPES.map(RecordType::name).join(", ");
-            return Err(FieldError::new("type", format!("must be one of {known}")));
-        }
-        // Refuse unknown fields, because a misspelled pointer would silently withhold nothing.
-        let schema = Schema::newest(record_type);
-        if let Some(unknown) = self.withheld.iter().find(|it| !schema.has_field(it)) {
-            let rule = format!(
-                "{unknown:?} is not a field of {record_type}; expected a path such as /author or /lines/*/hs"
-            );
-            return Err(FieldError::new("withheld", rule));
-        }
-        let mut withheld = BTreeSet::from_iter(self.withheld);
-        if self.photos {
-            if record_type != RecordType::ControlResult || withheld.contains(Share::PHOTOS) {
-                return Err(FieldError::new(
-                    "photos",
-                    "needs a share of control results that does not withhold /photos",
-                ));
-            }
-            // This entry withholds nothing: it is a marker which records that photos are shared.
-            withheld.insert(Share::WITH_PHOTOS.into());
-        }
-        Ok(Share {
-            record_type,
-            withheld: withheld.into_iter().collect(),
-            chapters: BTreeSet::from_iter(self.chapters).into_iter().collect(),
-            categories: parse_filter("categories", &self.categories)?,
-            aeo_types: parse_filter("aeo_types", &self.aeo_types)?,
-            aeo_roles: parse_filter("aeo_roles", &self.aeo_roles)?,
-        })
-    }
-}
-
-/// Parses one filter list of a sharing rule, such as its categories. An empty list means no
-/// restriction.
-fn parse_filter<T: FromStr<Err = UnknownName> + Ord>(
-    field: &'static str,
-    names: &[String],
-) -> Result<Vec<T>, FieldError> {
-    if names.is_empty() { Ok(Vec::new()) } else { parse_enum_set(field, names) }
-}
-
-impl From<Terms> for TermsForm {
-    fn from(terms: Terms) -> TermsForm {
-        TermsForm {
-            shares: terms.shares.into_iter().map(ShareForm::from).collect(),
-            purposes: terms.purposes.iter().map(ToString::to_string).collect(),
-            valid_from: terms.valid_from.to_string(),
-            valid_until: terms.valid_until.map(|day| day.to_string()),
-            text: terms.text.map(|hash| hash.to_hex()),
-            keep_days: terms.keep_days,
-            replaces: terms.replaces,
-            onward: terms.onward.map(|it| it.to_string()),
-            two_persons: terms.two_persons == Some(true),
-        }
-    }
-}
-
-impl From<Share> for ShareForm {
-    fn from(mut share: Share) -> ShareForm {
-        let photos = share.take_photos();
-        let Share { record_type, withheld, chapters, categories, aeo_types, aeo_roles } = share;
-        ShareForm {
-            record_type: record_type.to_string(),
-            withheld,
-            photos,
-            chapters,
-            categories: categories.iter().map(ToString::to_string).collect(),
-            aeo_types: aeo_types.iter().map(ToString::to_string).collect(),
-            aeo_roles: aeo_roles.iter().map(ToString::to_string).collect(),
-        }
-    }
-}
 
 /// Proposes a data-sharing agreement.
 ///
@@ -247,9 +63,33 @@ pub(crate) async fn propose(
     ApiJson(form): ApiJson<AgreementForm>,
 ) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
-    let proposal = form.read()?;
+    let (proposal, clauses) = form.read()?;
     super::filters::check_parties(&*node, &proposal.parties).await?;
-    submit_and_wait(&*node, supervisor, &wait, call("propose", &proposal)).await
+    if clauses.is_empty() {
+        return submit_and_wait(&*node, supervisor, &wait, call("propose", &proposal)).await;
+    }
+    if !Annexes::read(&*node).await?.is_supported {
+        let detail = "this channel's contract `agreements` is too old for an annex";
+        return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
+    }
+    let call = call("propose", &ProposeWithAnnex { proposal, clauses });
+    submit_and_wait(&*node, supervisor, &wait, call).await
+}
+
+/// The annex that a signature accepts, and the wait for its transaction.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ChangeParams {
+    /// Status to wait for. `committed`: respond when the status is final. `attested`: respond when
+    /// members have also attested the transaction. The node also responds when the timeout expires.
+    #[param(inline)]
+    wait: Option<WaitFor>,
+    /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
+    timeout_ms: Option<u64>,
+    /// For `sign`: the agreement's field `annex`, which is required if the agreement has one. It
+    /// shows that the client knows the schemas that the signer accepts.
+    annex: Option<String>,
 }
 
 /// Signs, suspends, resumes or leaves an agreement for the caller's member.
@@ -260,7 +100,7 @@ pub(crate) async fn propose(
     params(
         ("id" = String, Path, description = "Id of the agreement"),
         ("change" = String, Path, description = "Action: `sign`, `suspend`, `resume` or `leave` (permanent)"),
-        WaitParams,
+        ChangeParams,
     ),
     responses(Submitted),
 )]
@@ -268,14 +108,40 @@ pub(crate) async fn change(
     State(node): State<Arc<dyn NodePort>>,
     caller: Caller,
     ApiPath((id, change)): ApiPath<(String, String)>,
-    ApiQuery(wait): ApiQuery<WaitParams>,
+    ApiQuery(ChangeParams { wait, timeout_ms, annex }): ApiQuery<ChangeParams>,
 ) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     if !["sign", "suspend", "resume", "leave"].contains(&change.as_str()) {
         return Err(ApiError::parameter("change", "must be one of sign, suspend, resume, leave"));
     }
     let id = check_text_length("id", &id).map_err(FieldError::into_parameter_error)?.into();
-    submit_and_wait(&*node, supervisor, &wait, call(&change, &Change { id })).await
+    let call = match annex {
+        None => call(&change, &Change { id }),
+        Some(digest) if change == "sign" => annex_signature(&*node, id, &digest).await?,
+        Some(_) => return Err(ApiError::parameter("annex", "applies only to `sign`")),
+    };
+    submit_and_wait(&*node, supervisor, &WaitParams { wait, timeout_ms }, call).await
+}
+
+/// Builds the call that signs an agreement with its annex. The node signs only an annex that it has
+/// read, and whose clauses it can all apply.
+async fn annex_signature(
+    node: &dyn NodePort,
+    id: String,
+    digest: &str,
+) -> Result<OfficerCall, ApiError> {
+    let annex = hash("annex", digest).map_err(FieldError::into_parameter_error)?;
+    let annexes = Annexes::read(node).await?;
+    if annexes.digest(&id) != Some(annex) {
+        let detail = format!("this node knows no agreement {id:?} with the quoted annex");
+        return Err(ApiError::new(codes::ANNEX_NOT_QUOTED, detail));
+    }
+    let unknown_clauses = annexes.unknown_clauses(&id);
+    if !unknown_clauses.is_empty() {
+        let detail = format!("this node does not know the clauses: {}", unknown_clauses.join(", "));
+        return Err(ApiError::new(codes::UNKNOWN_CLAUSE, detail));
+    }
+    Ok(call("sign", &SignWithAnnex { change: Change { id }, annex }))
 }
 
 fn call(method: &str, args: &impl minicbor::Encode<()>) -> OfficerCall {
@@ -288,6 +154,17 @@ pub(crate) struct AgreementAnswer {
     /// Id of the agreement.
     id: String,
     terms: TermsForm,
+    /// The digest of the annex, which a signature must quote; absent if there is no annex.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    annex: Option<String>,
+    /// The clauses of the annex that this release does not know. The node refuses to sign them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    unknown_clauses: Vec<String>,
+    /// For each shared record type: the fields that the agreement withholds, although `withheld`
+    /// does not list them. They are the photos and new fields that the parties have not accepted.
+    #[schema(required = false, example = json!({"control-result": ["/photos"]}))]
+    also_withheld: BTreeMap<String, Vec<String>>,
     /// The status of each party, sorted by member.
     parties: Vec<PartyAnswer>,
     /// `in-force` if the agreement binds all its parties now. Otherwise `not-signed`,
@@ -323,7 +200,11 @@ struct PartyAnswer {
 }
 
 impl AgreementAnswer {
-    fn new(agreement: Agreement, all_agreements: &[Agreement]) -> AgreementAnswer {
+    fn new(
+        agreement: Agreement,
+        all_agreements: &[Agreement],
+        annexes: &Annexes,
+    ) -> AgreementAnswer {
         let party_answer = |party: Party| {
             let Party { member, initialled_ms, signed_ms, suspended_ms, left_ms } = party;
             PartyAnswer { member, initialled_ms, signed_ms, suspended_ms, left_ms }
@@ -334,13 +215,22 @@ impl AgreementAnswer {
         let Terms { shares, purposes, .. } = &agreement.terms;
         let shares_results = shares.iter().any(|it| it.record_type == RecordType::ControlResult);
         let permits_flags = ALERT_PURPOSES.iter().any(|it| purposes.contains(it));
+        let annex = annexes.clauses(&agreement.id);
+        let unlisted_fields = |share: &Share| {
+            (share.record_type.to_string(), also_withheld(share, &newest_share(share, annex)))
+        };
         AgreementAnswer {
+            annex: annexes.digest(&agreement.id).map(|it| it.to_hex()),
+            unknown_clauses: annexes.unknown_clauses(&agreement.id),
+            also_withheld: shares.iter().map(unlisted_fields).collect(),
             permits_flags: shares_results.then_some(permits_flags),
-            changes: replaced.map(|old| changes(old, &parties, &agreement.terms)),
+            changes: replaced.map(|old| {
+                changes((old, annexes.clauses(&old.id)), &parties, (&agreement.terms, annex))
+            }),
             among_all: binds_all(all_agreements, &agreement, now_ms())
                 .map_or_else(|obstacle| obstacle.name(), |()| "in-force"),
             id: agreement.id,
-            terms: agreement.terms.into(),
+            terms: TermsForm::new(agreement.terms, annex),
             parties: agreement.parties.into_iter().map(party_answer).collect(),
         }
     }
@@ -362,9 +252,9 @@ pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
 ) -> Result<Json<AgreementsAnswer>, ApiError> {
     let all_agreements = read_all_agreements(&*node).await?;
-    let agreements =
-        all_agreements.iter().map(|it| AgreementAnswer::new(it.clone(), &all_agreements)).collect();
-    Ok(Json(AgreementsAnswer { agreements }))
+    let annexes = Annexes::read(&*node).await?;
+    let answer = |it: &Agreement| AgreementAnswer::new(it.clone(), &all_agreements, &annexes);
+    Ok(Json(AgreementsAnswer { agreements: all_agreements.iter().map(answer).collect() }))
 }
 
 async fn read_all_agreements(node: &dyn NodePort) -> Result<Vec<Agreement>, ApiError> {
@@ -415,7 +305,8 @@ pub(crate) async fn show(
     let agreement = agreement
         .ok_or_else(|| unknown_agreement(&id))?
         .after_removals(&node.former_members().await?);
-    Ok(Json(AgreementAnswer::new(agreement, &read_all_agreements(&*node).await?)))
+    let all_agreements = read_all_agreements(&*node).await?;
+    Ok(Json(AgreementAnswer::new(agreement, &all_agreements, &Annexes::read(&*node).await?)))
 }
 
 fn unknown_agreement(id: &str) -> ApiError {
@@ -454,13 +345,15 @@ pub(crate) async fn compare(
     ApiJson(form): ApiJson<SuccessorForm>,
 ) -> Result<Json<TermChanges>, ApiError> {
     let id = check_text_length("id", &id).map_err(FieldError::into_parameter_error)?;
-    let terms = form.terms.read()?;
+    let (terms, annex) = form.terms.read()?;
     let old = read_all_agreements(&*node)
         .await?
         .into_iter()
         .find(|it| it.id == id)
         .ok_or_else(|| unknown_agreement(id))?;
-    Ok(Json(TermChanges { changes: changes(&old, &form.parties, &terms) }))
+    let annexes = Annexes::read(&*node).await?;
+    let changes = changes((&old, annexes.clauses(id)), &form.parties, (&terms, &annex));
+    Ok(Json(TermChanges { changes }))
 }
 
 /// The owner and the receiver whose sharing is queried.
@@ -493,8 +386,40 @@ struct GrantAnswer {
     reason: &'static str,
     /// Id of the agreement under which the records are shared.
     agreement: Option<String>,
-    /// The agreement's sharing rule for this record type.
+    /// The agreement's sharing rule for this record type. It includes the photos and new fields
+    /// that another agreement between the two members shares.
     share: Option<ShareForm>,
+    /// The fields that are withheld although `share` does not list them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    also_withheld: Vec<String>,
+}
+
+impl GrantAnswer {
+    fn new(agreements: &[Agreement], annexes: &Annexes, request: &Asked<'_>) -> GrantAnswer {
+        let now_ms = now_ms();
+        let reason =
+            granted(agreements, request, now_ms).map_or_else(|it| it.name(), |_| "granted");
+        let mut answer = GrantAnswer {
+            record_type: request.record_type.name(),
+            reason,
+            agreement: None,
+            share: None,
+            also_withheld: Vec::new(),
+        };
+        let grants = covering(agreements, request, now_ms);
+        let effective = |it: &Grant<'_>| newest_share(it.share, annexes.clauses(&it.agreement.id));
+        let shares = Vec::from_iter(grants.iter().map(effective));
+        let Some((position, combined)) = combine(shares.iter()) else { return answer };
+        let Grant { agreement, share } = grants[position];
+        let mut share = share.clone();
+        share.withheld.retain(|it| combined.withheld.contains(it));
+        answer.also_withheld = also_withheld(&share, &combined);
+        if share.record_type == RecordType::ControlResult && !combined.withholds(Share::PHOTOS) {
+            share.withheld.push(Share::WITH_PHOTOS.into());
+        }
+        GrantAnswer { agreement: Some(agreement.id.clone()), share: Some(share.into()), ..answer }
+    }
 }
 
 /// Shows which records of an owner a member may receive now.
@@ -509,20 +434,13 @@ pub(crate) async fn grants(
     ApiQuery(params): ApiQuery<GrantsParams>,
 ) -> Result<Json<GrantsAnswer>, ApiError> {
     let agreements = read_all_agreements(&*node).await?;
+    let annexes = Annexes::read(&*node).await?;
     let receiver = params.receiver.unwrap_or_else(|| node.member());
     super::filters::check_member(&*node, "owner", Some(&params.owner)).await?;
     super::filters::check_member(&*node, "receiver", Some(&receiver)).await?;
     let grant = |record_type: RecordType| {
         let request = Asked { owner: &params.owner, receiver: &receiver, record_type, facts: None };
-        let decision = granted(&agreements, &request, now_ms());
-        let (agreement, share) = match decision {
-            Ok(Grant { agreement, share }) => {
-                (Some(agreement.id.clone()), Some(share.clone().into()))
-            }
-            Err(_) => (None, None),
-        };
-        let reason = decision.map_or_else(|obstacle| obstacle.name(), |_| "granted");
-        GrantAnswer { record_type: record_type.name(), reason, agreement, share }
+        GrantAnswer::new(&agreements, &annexes, &request)
     };
     Ok(Json(GrantsAnswer { grants: FILEABLE_TYPES.map(grant).into() }))
 }

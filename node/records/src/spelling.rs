@@ -66,17 +66,18 @@ const MAX_FORM_WORDS: usize = 8;
 
 /// A name in its comparable form.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Spelling {
+pub struct Spelling {
     /// All words, normalized by [`fold`], with one space between them.
-    pub(super) folded: Box<str>,
+    pub folded: Box<str>,
     /// The words without the legal form, with initials joined: `j p morgan` becomes `jp morgan`.
-    pub(super) core: Box<str>,
-    /// The legal form with which the name ends, as an index into [`LEGAL_FORMS`].
-    pub(super) form: Option<usize>,
+    pub core: Box<str>,
+    /// The legal form with which the name ends, as an index into the list of known forms.
+    pub form: Option<usize>,
 }
 
 impl Spelling {
-    pub(super) fn of(name: &str) -> Spelling {
+    /// Normalizes a name.
+    pub fn of(name: &str) -> Spelling {
         let folded = fold(name);
         let (rest, form) =
             split_legal_form(&folded).map_or((&*folded, None), |(rest, form)| (rest, Some(form)));
@@ -98,13 +99,13 @@ impl Spelling {
     }
 
     /// Returns the letters of the core without spaces, and with abbreviations written out.
-    pub(super) fn letters(&self) -> Vec<char> {
+    pub fn letters(&self) -> Vec<char> {
         self.core.split(' ').map(expand_abbreviation).flat_map(str::chars).collect()
     }
 }
 
 /// Returns the word that an abbreviation stands for, or else the word itself.
-pub(super) fn expand_abbreviation(word: &str) -> &str {
+pub fn expand_abbreviation(word: &str) -> &str {
     ABBREVIATIONS
         .iter()
         .find(|(abbreviation, _)| *abbreviation == word)
@@ -137,12 +138,12 @@ fn is_unspaced(letter: char) -> bool {
 
 /// Whether a search may begin within a word at this letter. Arabic and Korean attach particles and
 /// articles to words.
-pub(super) fn allows_match_inside_word(letter: char) -> bool {
+pub fn allows_match_inside_word(letter: char) -> bool {
     is_unspaced(letter) || matches!(letter, '\u{621}'..='\u{6d3}' | '\u{1100}'..='\u{1112}')
 }
 
 /// Whether a text has more characters than `limit`, as written or with its ligatures written out.
-pub(crate) fn is_longer_than(text: &str, limit: usize) -> bool {
+pub fn is_longer_than(text: &str, limit: usize) -> bool {
     let letter_past_limit =
         || ComposingNormalizerBorrowed::new_nfkc().normalize_iter(text.chars()).nth(limit);
     (text.len() > limit && text.chars().nth(limit).is_some())
@@ -150,7 +151,7 @@ pub(crate) fn is_longer_than(text: &str, limit: usize) -> bool {
 }
 
 /// Returns a text in lower case and without accents, with one space for each run of punctuation.
-pub(super) fn fold(text: &str) -> String {
+pub fn fold(text: &str) -> String {
     let mut folded = String::with_capacity(text.len());
     let decomposed = DecomposingNormalizerBorrowed::new_nfkd().normalize(text);
     for letter in decomposed.chars().flat_map(char::to_lowercase) {
