@@ -7,8 +7,10 @@ use serde_json::{Value, json};
 
 fn check(fields: &Value) -> Result<Record, Vec<(String, Fault)>> {
     let schema = Schema::newest(RecordType::ControlResult);
-    let mut document: Value = serde_json::from_str(schema.example).unwrap();
-    document.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    let mut document: Value = serde_json::from_str(schema.example).expect("the example is JSON");
+    for (name, value) in fields.as_object().into_iter().flatten() {
+        document[name] = value.clone();
+    }
     let checked = crate::checker().check(schema, document.to_string().as_bytes(), crate::now_ms());
     checked.map_err(|all| all.into_iter().map(|it| (it.pointer, it.code)).collect())
 }

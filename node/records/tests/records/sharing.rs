@@ -43,7 +43,7 @@ fn fields(schema: &Schema) -> BTreeSet<String> {
             all.insert(pointer);
         }
     }
-    let root: Value = serde_json::from_str(schema.text).unwrap();
+    let root: Value = serde_json::from_str(schema.text).expect("a schema is JSON");
     let mut all = BTreeSet::new();
     collect(&root, &root, "", &mut all);
     all
