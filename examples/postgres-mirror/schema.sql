@@ -209,7 +209,7 @@ CREATE OR REPLACE FUNCTION match_key(kind text, value text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE AS $$
     SELECT regexp_replace(kind || ' ' || upper(compact), '^vessel IMO(?=[0-9]+$)', 'vessel ')
     FROM regexp_replace(
-        normalize(value, NFKD),
+        regexp_replace(normalize(value, NFKD), CASE kind WHEN 'vessel' THEN '^\W*m\W*[vtn]\W+' ELSE '^$' END, '', 'i'),
         '[\u0001-\u002f\u003a-\u0040\u005b-\u0060\u007b-\u00bf\u0300-\u036f\u2000-\u206f\u2212]', '', 'g'
     ) AS compact
 $$;

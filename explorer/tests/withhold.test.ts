@@ -129,7 +129,7 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await see(party, `Line 31 · ${number.toLowerCase()}`);
     await see(party.getByRole("row", { name: number }), "1 finding");
     await see(party.getByRole("row", { name: "UY-OEA-0001" }), "None in the permitted results");
-    await see(party, "No alerts on firms from the results of Brazil");
+    await see(party, "Findings of Brazil");
     const file = readFileSync(await saved(party, "Export the results (CSV)"), "utf8");
     assert.equal(file.trim().split("\r\n").length, 1 + entries.length);
     assert.match(file, /"No",1,"Not eligible","Withheld by us since.*\r\n.*alerts on firms from the results of Brazil/);

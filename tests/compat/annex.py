@@ -80,7 +80,7 @@ class Scenario:
             self.network.binary = before
 
     def request(self, member: str, path: str, form: Any = None, account: str = "supervisor") -> tuple[int, Any]:
-        """Sends a GET request, or a POST request if there is a body. Returns the status and the response."""
+        """Sends a GET request, or a POST request with a body. Returns the status and response."""
         node = NODES[member]
         token = (self.network.folder / f"network/nodes/{node}/tokens/{account}").read_text().strip()
         headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
@@ -128,7 +128,7 @@ class Scenario:
         return self.call(member, f"records/control-result/{self.ids[reference]}?member={OWNER}")
 
     def await_copy(self, document: dict[str, Any], withheld: list[str]) -> None:
-        """Waits until the partner has exactly this document. Its copy must list at least the withheld fields."""
+        """Waits until the partner's copy is this document, and lists these fields as withheld."""
 
         def faults() -> list[str]:
             copy = self.copy(document["reference"])
@@ -235,7 +235,7 @@ class Scenario:
         for binary in (self.old, self.new):
             with self.using(binary):
                 self.refused(f"{SIGN} {name}", "annex-not-quoted")
-        # The contract rejects the old node's call. That node has no parameter with which to quote the annex.
+        # The contract rejects the old node's call. That node cannot quote the annex.
         for quote, code in (("", "annex-not-quoted"), (f"&annex={before['annex']}", "invalid-parameter")):
             _, response = self.request(PARTNER, f"agreements/{name}/sign?wait=committed{quote}", {})
             require(f"signing {name}{quote} at 0.6.0", {"code": code}, response)

@@ -126,7 +126,7 @@ enum Command {
     Model(model::ModelCommand),
     /// Score declarations with a risk model, and flag those that match a seizure or a lookout
     Score(score::ScoreArgs),
-    /// Keep lookouts on firms and containers that your administration wants stopped
+    /// Keep lookouts on firms, containers, plates and vessels that you want stopped
     #[command(subcommand)]
     Lookout(lookout::LookoutCommand),
     /// Issue certificates, carnets and bills of lading, and verify their authenticity, status and

@@ -160,10 +160,12 @@ impl Member {
         suspects_of: impl Fn(I, &LinkSnapshot<'_>) -> Suspects,
         mut summarize: impl FnMut(Matches) -> T,
     ) -> Result<Screened<T>, NodeError> {
+        let mut kinds = BTreeSet::new();
         let screen_all = |snapshot: &LinkSnapshot<'_>| {
             snapshot.lookouts.check_readable()?;
             let screen = |item| {
                 let suspects = suspects_of(item, snapshot);
+                kinds.extend(suspects.keys.iter().filter(|_| !suspects.is_guess).map(|it| it.kind));
                 let findings = snapshot.links.matching(&suspects, snapshot.now.effective_ms);
                 let lookouts = snapshot.lookouts.matching(&suspects);
                 summarize(Matches { suspects, findings, lookouts })
@@ -174,7 +176,8 @@ impl Member {
         };
         let (results, incomplete_owners, height) =
             self.findings.with_links_for_screening(max_wait, screen_all).await??;
-        let gaps = self.findings.omitted_owners(true, incomplete_owners).await?;
+        let gaps =
+            self.findings.omitted_owners(true, incomplete_owners, Vec::from_iter(kinds)).await?;
         Ok(Screened { results, gaps, height })
     }
 

@@ -62,8 +62,12 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Returns the agreements that the member has signed.
     fn agreements(&self) -> PortFuture<'_, Vec<Agreement>>;
 
-    /// Returns the partners that share control results only for purposes that do not permit alerts.
-    fn partners_without_alerts(&self) -> PortFuture<'_, Vec<MemberId>>;
+    /// Returns the partners whose control results may not raise an alert on a firm, or on a key of
+    /// one of these `kinds`.
+    fn partners_without_alerts(
+        &self,
+        kinds: Vec<precinto_records::MatchKind>,
+    ) -> PortFuture<'_, Vec<MemberId>>;
 
     /// Returns the owners of the records that the feed must wait for: this node lacks them, and a
     /// sibling might have them. Returns `None` while the node cannot determine the owners yet.

@@ -29,6 +29,19 @@ const MIN_PART_CHARS: usize = 5;
 /// tanker and motonave.
 const VESSEL_PREFIXES: [&str; 6] = ["m v ", "mv ", "m t ", "mt ", "m n ", "mn "];
 
+/// Words that people write before a voyage's number, after [`fold`].
+const VOYAGE_WORDS: [&str; 5] = ["v", "voy", "voyage", "viaje", "viagem"];
+
+/// Minimum length of a plate beside a country's mark. A shorter rest belongs to a plate such as
+/// `AB 123 CD`.
+const MIN_MARKED_PLATE_CHARS: usize = 6;
+
+/// Characters between several numbers in one text.
+const SEPARATORS: [char; 4] = [',', ';', '|', '\n'];
+
+/// Further characters between several plates or seals. A document's number can contain them.
+const SHORT_NUMBER_SEPARATORS: [char; 5] = ['/', '+', '&', '(', ')'];
+
 /// A text that is not a valid value.
 struct Flaw {
     code: Fault,
@@ -37,6 +50,9 @@ struct Flaw {
     /// gains nothing by mistyping.
     probable_values: Vec<String>,
 }
+
+/// A function that normalizes one kind of value.
+type Reader = fn(&str) -> Result<String, Flaw>;
 
 impl Flaw {
     fn wrong_form(rule: &'static str) -> Flaw {
@@ -53,10 +69,20 @@ fn compact(text: &str) -> String {
     fold(text).replace(' ', "").to_uppercase()
 }
 
+/// Removes the remarks in brackets that have no digit, as in `SBA 1234 (trailer)`.
+fn without_remarks(text: &str) -> String {
+    let mut parts = text.split('(');
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |kept, part| match part.split_once(')') {
+        Some((remark, rest)) if !remark.contains(char::is_numeric) => kept + " " + rest,
+        _ => kept + "(" + part,
+    })
+}
+
 /// Reads a number that may have letters. Placeholders such as `N/A` and `0000` are refused, because
 /// they would match each other.
 fn number(text: &str) -> Result<String, Flaw> {
-    let value = compact(text);
+    let value = compact(&without_remarks(text));
     if value.chars().any(|it| it.is_numeric() && it != '0') {
         return Ok(value);
     }
@@ -64,8 +90,8 @@ fn number(text: &str) -> Result<String, Flaw> {
 }
 
 /// Reads a number with `read_one`, and refuses a list of numbers.
-fn single(text: &str, read_one: fn(&str) -> Result<String, Flaw>) -> Result<String, Flaw> {
-    let parts = text.split(['/', ',', ';', '+', '&', '|', '\n']).filter_map(|it| read_one(it).ok());
+fn single(text: &str, is_separator: fn(char) -> bool, read_one: Reader) -> Result<String, Flaw> {
+    let parts = text.split(is_separator).filter_map(|it| read_one(it).ok());
     let probable_values = Vec::from_iter(parts.filter(|it| it.chars().count() >= MIN_PART_CHARS));
     if probable_values.len() < 2 {
         return read_one(text);
@@ -73,28 +99,51 @@ fn single(text: &str, read_one: fn(&str) -> Result<String, Flaw>) -> Result<Stri
     Err(Flaw { probable_values, ..Flaw::wrong_form("has several numbers: make an entry for each") })
 }
 
+fn separates_short_numbers(letter: char) -> bool {
+    SEPARATORS.contains(&letter) || SHORT_NUMBER_SEPARATORS.contains(&letter)
+}
+
+fn one_plate(text: &str) -> Result<String, Flaw> {
+    let value = number(text)?;
+    if PLATE_CHARS.contains(&value.chars().count()) {
+        return Ok(value);
+    }
+    Err(Flaw::wrong_form("is not one plate: expected 2 to 11 letters or digits"))
+}
+
 fn plate(text: &str) -> Result<String, Flaw> {
-    single(text, |text| {
-        let value = number(text)?;
-        if PLATE_CHARS.contains(&value.chars().count()) {
-            return Ok(value);
-        }
-        Err(Flaw::wrong_form("is not one plate: expected 2 to 11 letters or digits"))
-    })
-    .map_err(|mut flaw| {
+    let read = single(text, char::is_whitespace, one_plate)
+        .and_then(|_| single(text, separates_short_numbers, one_plate));
+    read.map_err(|mut flaw| {
         // A text may have a truck's and a trailer's plate, or words around a plate.
         let folded = fold(text);
         let words = Vec::from_iter(folded.split(' '));
         let runs = (1..=MAX_PLATE_WORDS).flat_map(|count| words.windows(count));
-        let is_plate = |it: &String| (MIN_PART_CHARS..=*PLATE_CHARS.end()).contains(&it.len());
-        flaw.probable_values
-            .extend(runs.filter_map(|it| number(&it.concat()).ok()).filter(is_plate));
+        let plates = runs.filter_map(|it| one_plate(&it.concat()).ok());
+        flaw.probable_values.extend(plates.filter(|it| it.chars().count() >= MIN_PART_CHARS));
         flaw
     })
 }
 
+/// Reads a text such as `PY-HBT771` as a plate with its country's mark in front or behind. The two
+/// letters may also belong to the plate, so a document gets both keys.
+fn marked_plate(text: &str) -> Option<MatchKey> {
+    let folded = fold(&without_remarks(text));
+    let last = folded.rsplit_once(' ').map(|(rest, mark)| (mark, rest));
+    folded.split_once(' ').into_iter().chain(last).find_map(|(mark, rest)| {
+        let is_mark = mark.len() == 2 && mark.bytes().all(|it| it.is_ascii_alphabetic());
+        let value = one_plate(rest).ok().filter(|it| it.len() >= MIN_MARKED_PLATE_CHARS)?;
+        (is_mark && value.contains(char::is_alphabetic))
+            .then(|| MatchKey::new(MatchKind::Plate, &value).qualified(Some(&mark.to_uppercase())))
+    })
+}
+
 fn seal(text: &str) -> Result<String, Flaw> {
-    single(text, number)
+    single(text, separates_short_numbers, number)
+}
+
+fn document_number(text: &str) -> Result<String, Flaw> {
+    single(text, |it| SEPARATORS.contains(&it), number)
 }
 
 /// Reads a number of `length` digits, whose last digit is `check_digit` of the others.
@@ -129,7 +178,7 @@ fn imo(text: &str) -> Result<String, Flaw> {
 fn air_waybill(text: &str) -> Result<String, Flaw> {
     let rule = "is not an airline's waybill: expected 11 digits; a forwarder's or a courier's \
                 waybill has the kind house-waybill";
-    with_check_digit(number(text)?, (11, rule), |body| {
+    with_check_digit(document_number(text)?, (11, rule), |body| {
         body[3..].iter().fold(0, |remainder, digit| (10 * remainder + digit) % 7)
     })
 }
@@ -138,9 +187,49 @@ fn not_empty(value: String) -> Result<String, Flaw> {
     if value.is_empty() { Err(Flaw::wrong_form("has no letter or digit")) } else { Ok(value) }
 }
 
-fn vessel_name(text: &str) -> Result<String, Flaw> {
+/// Splits a text such as `Ever Given (IMO 9811000)` into the folded name and the IMO number.
+fn split_imo(text: &str) -> (String, Option<String>) {
     let name = fold(text);
-    not_empty(compact(VESSEL_PREFIXES.iter().find_map(|it| name.strip_prefix(it)).unwrap_or(&name)))
+    let split = name.rsplit_once(" imo").and_then(|(name, rest)| {
+        let digits = rest.trim_start().split(' ').next()?;
+        Some((name.to_owned(), Some(imo(digits).ok()?)))
+    });
+    split.unwrap_or((name, None))
+}
+
+/// Reads a vessel's name without its IMO number, and without a voyage such as `V.123` or `047N`.
+fn vessel_name(text: &str) -> Result<String, Flaw> {
+    let (name, _) = split_imo(text);
+    let name = VESSEL_PREFIXES.iter().find_map(|it| name.strip_prefix(it)).unwrap_or(&name);
+    let digit_count = |word: &str| word.bytes().filter(u8::is_ascii_digit).count();
+    let words = Vec::from_iter(name.split(' '));
+    let name_words = match &words[..] {
+        [name @ .., sign, last]
+            if !name.is_empty() && VOYAGE_WORDS.contains(sign) && digit_count(last) > 0 =>
+        {
+            name
+        }
+        [name @ .., last]
+            if !name.is_empty()
+                && digit_count(last) >= 3
+                && last.ends_with(char::is_alphabetic) =>
+        {
+            name
+        }
+        all => all,
+    };
+    not_empty(name_words.concat().to_uppercase())
+}
+
+/// Reads a vessel that a person has typed: an IMO number if the text is a number, or else a name.
+fn vessel(text: &str) -> Result<String, Flaw> {
+    if compact(text).trim_start_matches("IMO").bytes().all(|it| it.is_ascii_digit()) {
+        return imo(text);
+    }
+    let name = vessel_name(text)?;
+    let (_, Some(number)) = split_imo(text) else { return Ok(name) };
+    let flaw = Flaw::wrong_form("has a name and an IMO number: give only one of them");
+    Err(Flaw { probable_values: vec![number, name], ..flaw })
 }
 
 /// Reads a firm's name without its legal form.
@@ -158,30 +247,40 @@ fn country<'a>(entry: &JsonNode<'a>) -> Option<&'a str> {
     entry.text("country").filter(is_code)
 }
 
+/// Reads a value that a person has typed.
+fn read_typed(kind: MatchKind, text: &str) -> Result<String, Flaw> {
+    match kind {
+        MatchKind::Consignment(scheme) => {
+            scheme.normalize(text).map_err(|_| Flaw::wrong_form("is not a valid identifier"))
+        }
+        MatchKind::Plate => plate(text),
+        MatchKind::Vessel => vessel(text),
+        MatchKind::Seal => seal(text),
+        MatchKind::TransportDocument => document_number(text),
+        MatchKind::Name => firm_name(text),
+    }
+}
+
 impl MatchKey {
-    /// Reads a value that a person has typed, for a search or a lookout. A vessel is read as an IMO
-    /// number if the text is a number, and otherwise as a name.
+    /// Reads a value that a person has typed, for a search or a lookout.
     ///
     /// # Errors
     /// The explanation, if the text is not a valid value of this kind.
     pub fn parse(kind: MatchKind, text: &str) -> Result<MatchKey, String> {
-        let is_number = || {
-            let value = compact(text);
-            value.trim_start_matches("IMO").bytes().all(|it| it.is_ascii_digit())
-        };
-        let value = match kind {
-            MatchKind::Consignment(scheme) => {
-                Ok(scheme.normalize(text).map_err(|it| it.to_string())?)
-            }
-            MatchKind::Plate => plate(text),
-            MatchKind::Vessel if is_number() => imo(text),
-            MatchKind::Vessel => vessel_name(text),
-            MatchKind::Seal => seal(text),
-            MatchKind::TransportDocument => number(text),
-            MatchKind::Name => firm_name(text),
-        };
-        let value = value.map_err(|it| it.problem(String::new(), text.trim()).hint)?;
+        let value =
+            read_typed(kind, text).map_err(|it| it.problem(String::new(), text.trim()).hint)?;
         Ok(MatchKey::new(kind, &value))
+    }
+
+    /// Returns the keys by which a declaration with this text would match, even if the text is
+    /// invalid. The most probable key comes first.
+    pub fn probable(kind: MatchKind, text: &str) -> Vec<MatchKey> {
+        let values =
+            |read: Result<String, Flaw>| read.map_or_else(|it| it.probable_values, |it| vec![it]);
+        let waybills = (kind == MatchKind::TransportDocument).then(|| values(air_waybill(text)));
+        let all = values(read_typed(kind, text)).into_iter().chain(waybills.into_iter().flatten());
+        let marked = marked_plate(text).filter(|_| kind == MatchKind::Plate);
+        all.map(|it| MatchKey::new(kind, &it)).chain(marked).collect()
     }
 }
 
@@ -200,10 +299,13 @@ impl Conveyances {
             for key in all.read_field(vehicle.field("plate"), MatchKind::Plate, plate) {
                 all.keys.push(key.qualified(country(&vehicle)));
             }
+            all.keys.extend(vehicle.text("plate").and_then(marked_plate));
         }
         for vessel in document.entries("vessels") {
             let mut numbers = all.read_field(vessel.field("imo"), MatchKind::Vessel, imo);
             numbers.retain(|it| imo(&it.value).is_ok());
+            let number_in_name = vessel.text("name").and_then(|it| split_imo(it).1);
+            numbers.extend(number_in_name.map(|it| MatchKey::new(MatchKind::Vessel, &it)));
             for key in all.read_field(vessel.field("name"), MatchKind::Vessel, vessel_name) {
                 all.keys.push(key.qualified(numbers.first().map(|it| &*it.value)));
             }
@@ -215,7 +317,7 @@ impl Conveyances {
         }
         for entry in document.entries("transport_documents") {
             let is_airline = entry.text("kind") == Some("air-waybill");
-            let read = if is_airline { air_waybill } else { number };
+            let read = if is_airline { air_waybill } else { document_number };
             let stated_issuer = entry.text("issuer").and_then(|it| firm_name(it).ok());
             for key in all.read_field(entry.field("number"), MatchKind::TransportDocument, read) {
                 let airline = air_waybill(&key.value).ok().filter(|_| is_airline);
@@ -237,7 +339,7 @@ impl Conveyances {
         &mut self,
         field: Option<JsonNode<'_>>,
         kind: MatchKind,
-        read: fn(&str) -> Result<String, Flaw>,
+        read: Reader,
     ) -> Vec<MatchKey> {
         let Some(JsonNode { value: Value::String(text), pointer }) = field else {
             return Vec::new();

@@ -45,6 +45,18 @@ impl MatchKind {
         }
     }
 
+    /// Returns a pointer to each field from which keys of this kind are read.
+    pub fn fields(self) -> &'static [&'static str] {
+        match self {
+            MatchKind::Consignment(_) => &["/identifiers/0/scheme", "/identifiers/0/value"],
+            MatchKind::Plate => &["/vehicles/0/plate"],
+            MatchKind::Vessel => &["/vessels/0/imo", "/vessels/0/name"],
+            MatchKind::Seal => &["/seal_numbers/0"],
+            MatchKind::TransportDocument => &["/transport_documents/0/number"],
+            MatchKind::Name => &["/named_operators/0/name"],
+        }
+    }
+
     /// Returns the kind with this name, in any case.
     pub fn named(name: &str) -> Option<MatchKind> {
         let consignments = ConsignmentScheme::ALL.iter().copied().map(MatchKind::Consignment);

@@ -91,6 +91,11 @@ pub fn is_added_field(record_type: RecordType, pointer: &str) -> bool {
     added_fields(record_type).any(|it| it.name == split(pointer).0)
 }
 
+/// Whether a document has the top-level field to which a JSON pointer refers, or in which it lies.
+pub fn has_field_of(document: &serde_json::Value, pointer: &str) -> bool {
+    document.get(split(pointer).0).is_some()
+}
+
 /// Returns the names of a schema's fields that only an annex can accept.
 pub fn annexed_fields(schema: &Schema) -> impl Iterator<Item = &'static str> + use<> {
     let version = schema.version;
@@ -135,27 +140,45 @@ pub fn withheld_count(share: &Share) -> usize {
     share.withheld.iter().filter(|it| !is_added_field(share.record_type, it)).count()
 }
 
-/// Combines the [`effective_share`]s of the agreements that cover a record. Returns the position of
-/// the one that applies, and the combined terms; `None` if `shares` is empty.
+/// Whether the share `wide` covers every chapter and category that `narrow` covers.
+pub fn includes_scope(wide: &Share, narrow: &Share) -> bool {
+    fn includes<T: PartialEq>(wide: &[T], narrow: &[T]) -> bool {
+        wide.is_empty() || (!narrow.is_empty() && narrow.iter().all(|it| wide.contains(it)))
+    }
+    includes(&wide.chapters, &narrow.chapters) && includes(&wide.categories, &narrow.categories)
+}
+
+/// The terms of several agreements that cover one record.
+pub struct Combination<'a> {
+    /// The position of the share that applies.
+    pub position: usize,
+    /// That share, with the added fields of the others.
+    pub share: Cow<'a, Share>,
+    /// The positions of the shares that have contributed an added field.
+    pub contributors: Vec<usize>,
+}
+
+/// Combines the [`effective_share`]s of the agreements that cover a record, if there are any.
 ///
 /// The share with the lowest [`withheld_count`] applies, and the first wins a tie. Each added field
 /// is shared if any of the shares has it, on the terms of the share that withholds the least of it.
-pub fn combine<'a>(
-    shares: impl Iterator<Item = &'a Share> + Clone,
-) -> Option<(usize, Cow<'a, Share>)> {
+pub fn combine<'a>(shares: impl Iterator<Item = &'a Share> + Clone) -> Option<Combination<'a>> {
     let (position, chosen) = shares.clone().enumerate().min_by_key(|(_, it)| withheld_count(it))?;
     let mut combined = Cow::Borrowed(chosen);
+    let mut contributors = Vec::new();
     for &AddedField { name, .. } in added_fields(chosen.record_type) {
         let restriction = |share: &&Share| {
             (withheld_parts(share, name).any(str::is_empty), withheld_parts(share, name).count())
         };
-        let widest = shares.clone().min_by_key(restriction)?;
+        let (contributor, widest) =
+            shares.clone().enumerate().min_by_key(|(_, it)| restriction(it))?;
         let (is_withheld, _) = restriction(&widest);
         if !is_withheld && restriction(&widest) < restriction(&chosen) {
+            contributors.push(contributor);
             let withheld = &mut combined.to_mut().withheld;
             withheld.retain(|it| split(it).0 != name);
             withheld.extend(withheld_parts(widest, name).map(|rest| format!("/{name}{rest}")));
         }
     }
-    Some((position, combined))
+    Some(Combination { position, share: combined, contributors })
 }

@@ -68,6 +68,9 @@ pub struct Finding {
     pub has_document: bool,
     /// Whether the version might mention firms in fields that this node cannot read.
     pub hides_firms: bool,
+    /// Whether an agreement now hides firms or identifiers that this node has received, and that
+    /// may have flagged a consignment.
+    pub hides_received_keys: bool,
     /// The countries of the route.
     route: Box<[[u8; 2]]>,
     shipment: Shipment,
@@ -102,6 +105,7 @@ impl Finding {
             prompted_by: prompted_by(document),
             has_document: !document.is_null(),
             hides_firms: document.is_null(),
+            hides_received_keys: false,
             route: countries.filter_map(|it| it.as_str()?.as_bytes().try_into().ok()).collect(),
             shipment: Shipment::read(document),
         })
@@ -127,6 +131,7 @@ impl Finding {
     fn upholds(&self, earlier: &Finding) -> bool {
         let still_matches = self.is_serious
             && self.latest_control_ms() >= earlier.latest_control_ms()
+            && !earlier.hides_received_keys
             && self.shipment.includes(&earlier.shipment);
         earlier.has_document && (!earlier.is_serious || still_matches)
     }

@@ -83,6 +83,8 @@ pub struct Grant {
     pub share: Option<Share>,
     /// The fields that are withheld although `share` does not list them.
     pub also_withheld: Vec<String>,
+    /// The other agreements that share photos or new fields.
+    pub supplemented_by: Vec<String>,
 }
 
 /// A page of the audit trail. The type parameter `Gap` stands for the API's `Gap` type.

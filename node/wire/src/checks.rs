@@ -39,7 +39,7 @@ pub struct CheckAnswer {
 /// The reading of an entry that names neither a firm nor a container.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Conveyance {
-    /// `plate`, `vessel`, `seal` or `transport-document`.
+    /// `plate`, `vessel`, `seal`, `transport-document`, `ucr`, `mrn` or `parcel`.
     #[schema(example = "plate")]
     pub kind: String,
     /// The value, in upper case and without separators.

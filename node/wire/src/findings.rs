@@ -193,8 +193,10 @@ pub struct MeasuredAuthorization {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = Unpermitted)]
 pub struct FindingGaps {
-    /// Ids of the partners that share control results, but neither for `mutual-recognition` nor for
-    /// `joint-operation`. Their results are not among the findings.
+    /// Ids of the partners whose control results may not be compared with everything in the
+    /// request. Such a partner shares its results neither for `mutual-recognition` nor for
+    /// `joint-operation`, or withholds the firms, or withholds a kind of value that the request
+    /// has. Plates, for example, need an agreement with an annex.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub findings_not_permitted: Vec<String>,
@@ -204,4 +206,18 @@ pub struct FindingGaps {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub findings_incomplete: Vec<String>,
+}
+
+impl FindingGaps {
+    /// Adds the gaps of another request's response.
+    pub fn merge(&mut self, other: FindingGaps) {
+        for (owners, added) in [
+            (&mut self.findings_not_permitted, other.findings_not_permitted),
+            (&mut self.findings_incomplete, other.findings_incomplete),
+        ] {
+            owners.extend(added);
+            owners.sort_unstable();
+            owners.dedup();
+        }
+    }
 }

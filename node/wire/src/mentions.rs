@@ -124,10 +124,11 @@ pub struct MentionAnswer {
 /// The terms under which a partner's record may be used now.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct Sharing {
-    /// Agreements in force that cover the record with all fields shown here. Empty if there is
-    /// none.
+    /// Agreements in force that cover the record with all fields shown here. Photos and the fields
+    /// of an annex can come from one of them, and the rest from another. Empty if there is none.
     pub agreements: Vec<String>,
-    /// Purposes of these agreements.
+    /// The purposes for which all fields shown here may be used. If there is none although an
+    /// agreement covers the record, read the record with the parameter `purpose`.
     pub purposes: Vec<String>,
     /// End of the retention period, Unix time in milliseconds; absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]

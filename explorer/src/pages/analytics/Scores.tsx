@@ -56,6 +56,7 @@ export function Scores({ outcome, model }: { outcome: Outcome; model?: Model<Ris
     someUnscreened: entries.filter((it) => !it.screening).length,
   };
   const countText = t(unscored.length > 0 ? "screenedMany" : "scoredMany", { count: scored.length + unscored.length });
+  const isPartial = refused.length > 0 || Boolean(notPermittedText ?? incompleteText);
   const refusedText = refused.length > 0 ? t("refusedMany", { count: refused.length }) : "";
   return (
     <div ref={scrollToElement} className={css.result}>
@@ -79,7 +80,7 @@ export function Scores({ outcome, model }: { outcome: Outcome; model?: Model<Ris
           </Verdict>
         ) : (
           <Verdict
-            tone={refused.length === entries.length ? "ended" : refused.length > 0 ? "suspended" : "valid"}
+            tone={refused.length === entries.length ? "ended" : isPartial ? "suspended" : "valid"}
             detail={`${refusedText} ${t("noneFlagged")}`}
             cachedResult={outcome}
           >

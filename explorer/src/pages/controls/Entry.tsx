@@ -4,7 +4,7 @@ import { flushSync } from "react-dom";
 import { useLocation } from "wouter";
 import { api, requireFiled, ok, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
-import { conveyancesOf, hasNewConveyances, TRANSPORT_LISTS } from "../../records/conveyances";
+import { conveyancesOf, hasNewConveyances } from "../../records/conveyances";
 import { type Edit, now, rebaseEdit, vehiclesFor, withoutBlanks, withBlankEntries } from "../../records/draft";
 import { type Filed, FiledWithWarnings } from "../../records/FilingWarnings";
 import { EditorContext, type ValidationError, useValidationErrorText } from "../../records/inputs";
@@ -26,12 +26,12 @@ import { EntryFields } from "./EntryFields";
 
 /**
  * The form for a new result that follows up on a partner's result. Only the values that identify the consignment
- * are copied, because the other data belongs to the partner.
+ * are copied, because the other data belongs to the partner. A truck has other seals and documents on its next trip.
  */
 export function FollowUp(id: Id): ReactElement {
   const prefill = (result: Result): JsonObject => ({
     identifiers: listAt(documentOf(result), "/identifiers"),
-    ...conveyancesOf(documentOf(result), TRANSPORT_LISTS),
+    ...conveyancesOf(documentOf(result), ["vehicles"]),
     selection: { reason: "intelligence" },
     prompted_by: { ...id },
   });

@@ -33,8 +33,12 @@ const MAX_REASON_LENGTH = 200;
 const MAX_IDENTIFIER_LENGTH = 64;
 const MAX_NAME_LENGTH = 200;
 
-/** Removes case and separators for the list's filter, because the node returns identifiers without them. */
-const searchText = (text: string): string => text.toLowerCase().replace(/[\s.-]/g, "");
+/** Removes case, accents and separators for the list's filter, because the node returns identifiers without them. */
+const searchText = (text: string): string =>
+  text
+    .toLowerCase()
+    .normalize("NFKD")
+    .replace(/[^\p{L}\p{N}]/gu, "");
 
 async function changeLookouts(body: Schemas["LookoutForm"]): Promise<void> {
   await ok(api.POST("/v1/lookouts", { body }));

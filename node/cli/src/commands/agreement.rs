@@ -485,7 +485,12 @@ async fn check(
         let describe = |it| describe_share(&it, &extra_share_fields, &extra_fields.also_withheld);
         let records = share.map_or(record_type, describe);
         let verdict = if reason == "granted" { "yes".into() } else { format!("no: {reason}") };
-        table.row([records, verdict, agreement.unwrap_or_else(|| "-".into())]);
+        let mut agreement = agreement.unwrap_or_else(|| "-".into());
+        if !extra_fields.supplemented_by.is_empty() {
+            let ids = extra_fields.supplemented_by.join(", ");
+            agreement += &format!("; further fields under {ids}");
+        }
+        table.row([records, verdict, agreement]);
     }
     output::table(&table);
     Ok(())

@@ -72,7 +72,7 @@ fn print_losses(report: &ExchangeReport) {
 fn print_status(partners: &[Partner]) {
     if partners.iter().all(|it| it.agreements.is_empty()) {
         return output::line(format_args!(
-            "No agreement in force covers any records: see `precinto agreement list`"
+            "No current record falls under an agreement in force: see `precinto agreement list`"
         ));
     }
     let mut table = Table::new([

@@ -66,7 +66,8 @@ fn a_cell_is_split_only_if_each_part_is_a_whole_number() {
         let entries = document[field.split('/').next().unwrap()].as_array().unwrap();
         entries.iter().map(|it| it.get("plate").unwrap_or(it).clone()).collect()
     };
-    let [plate, seal] = ["vehicles/0/plate", "seal_numbers/0"];
+    let plate = "vehicles/0/plate";
+    let seal = "seal_numbers/0";
     for (field, cell, expected) in [
         (plate, "SBA 1234/IXX1D23", json!(["SBA 1234", "IXX1D23"])),
         (plate, "SBA1234 IXX1D23", json!(["SBA1234", "IXX1D23"])),

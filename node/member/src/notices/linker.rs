@@ -12,7 +12,7 @@ use precinto_protocol::{
     identity::{MemberId, Role},
     proof::Removals,
 };
-use precinto_records::RecordType;
+use precinto_records::{MatchKind, RecordType};
 use precinto_register::{
     Checker, Finding, FindingLinks, Findings, LinkedFinding, NamedAuthorization, RegisterState,
     View,
@@ -156,16 +156,18 @@ impl FindingLinker {
 
     /// Returns the members whose findings a response omits; none unless `includes_findings` is set.
     /// `findings_incomplete` lists the owners of findings that the node lacks. It must come from
-    /// the same [`LinkSnapshot`] as the response's findings.
+    /// the same [`LinkSnapshot`] as the response's findings. `kinds` lists the kinds of keys that
+    /// were compared, apart from firms.
     pub async fn omitted_owners(
         &self,
         includes_findings: bool,
         findings_incomplete: Vec<MemberId>,
+        kinds: Vec<MatchKind>,
     ) -> Result<FindingGaps, NodeError> {
         if !includes_findings {
             return Ok(FindingGaps::default());
         }
-        let findings_not_permitted = self.search.partners_without_alerts().await?;
+        let findings_not_permitted = self.search.partners_without_alerts(kinds).await?;
         Ok(FindingGaps { findings_not_permitted, findings_incomplete })
     }
 

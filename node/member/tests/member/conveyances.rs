@@ -1,8 +1,10 @@
 //! The screening of plates, vessels, seals, transport documents and named firms.
 
+use std::time::Duration;
+
 use precinto_member::lookouts::Target;
 use precinto_protocol::{aeo::DAY_MS, identity::Role};
-use precinto_records::{MatchKey, MatchKind};
+use precinto_records::{Declaration, MatchKey, MatchKind};
 use precinto_register::{Entry, Mention};
 use serde_json::{Value, json};
 
@@ -113,6 +115,11 @@ async fn a_list_counts_zero_findings_only_for_an_entry_that_states_its_kind() {
         ("9074729", Some((MatchKind::Vessel, 1))),
         ("plate SBA 9999", Some((MatchKind::Plate, 0))),
         ("seal EU77", Some((MatchKind::Seal, 1))),
+        ("plate SBB5678/SBA1234", Some((MatchKind::Plate, 1))),
+        ("vessel 9074720", Some((MatchKind::Vessel, 1))),
+        ("transport-document 176-12345670", Some((MatchKind::TransportDocument, 1))),
+        ("176-12345675", Some((MatchKind::TransportDocument, 1))),
+        ("container CSQU3054383", Some((MatchKind::CONTAINER, 0))),
         ("SBA 9999", None),
         ("Río Claro", None),
         ("name Sur S.A.", None),
@@ -124,4 +131,14 @@ async fn a_list_counts_zero_findings_only_for_an_entry_that_states_its_kind() {
     for (entry, (text, expected)) in screened.unwrap().results.into_iter().zip(rows) {
         assert_eq!((entry.key.map(|it| it.kind), entry.finding_count), expected.unzip(), "{text}");
     }
+}
+
+#[tokio::test]
+async fn the_gaps_of_a_screening_depend_on_the_kinds_that_it_compared() {
+    let fixture = start();
+    let declarations =
+        [vehicle(json!({ "plate": "SBA1234" })), with_identifier("container", CONTAINER)];
+    let declarations = declarations.map(|it| Declaration::read(it.to_string().as_bytes()));
+    fixture.member.screen_declarations(Duration::ZERO, &declarations).await.unwrap();
+    assert_eq!(fixture.records.indexes().screened_kinds, [MatchKind::CONTAINER, MatchKind::Plate]);
 }

@@ -315,7 +315,7 @@ async fn only_a_response_with_findings_names_the_omitted_owners() {
         let gaps = fixture
             .member
             .findings
-            .omitted_owners(includes_findings, vec![BR.into()])
+            .omitted_owners(includes_findings, vec![BR.into()], Vec::new())
             .await
             .unwrap();
         [gaps.findings_not_permitted, gaps.findings_incomplete]

@@ -95,7 +95,7 @@ fn check_hs(
     let code = node.field("hs").map(|hs| hs.field("found").unwrap_or(hs));
     let Some(JsonNode { value: Value::String(code), pointer }) = code else { return };
     let Some(edition) = edition else {
-        let hint = "missing: the HS edition, which is required when HS codes are used";
+        let hint = "missing: the HS edition as text, which is required when HS codes are used";
         return problems.add("/hs_edition", Fault::Missing, hint);
     };
     let chapter = code.get(..2).unwrap_or(code);

@@ -24,6 +24,9 @@ fn every_spelling_of_a_value_has_one_key() {
     use MatchKind::{Name, Plate, Seal, TransportDocument, Vessel};
     for (kind, value, spellings) in [
         (Plate, "SBA1234", &["SBA 1234", "sba-1234", " S.B.A·1234", "ＳＢＡ１２３４"][..]),
+        (Plate, "HBT771", &["HBT771 (PY)", "(trailer) HBT 771"]),
+        (Vessel, "CAPSANLORENZO", &["Cap San Lorenzo 047N", "M/V CAP SAN LORENZO V.FA452R"]),
+        (Vessel, "HANJIN500", &["Hanjin 500"]),
         (Plate, "1234567", &["12/34567"]),
         (Plate, "А123ВС77", &["а 123 вс 77"]),
         (Vessel, "9074729", &["9074729", "IMO 9074729", "imo-907 4729"]),
@@ -48,6 +51,9 @@ fn a_record_refuses_placeholders_lists_and_wrong_check_digits() {
         (plate("000 000"), "/vehicles/0/plate", Fault::WrongForm),
         (plate("AB123/CD456"), "/vehicles/0/plate", Fault::WrongForm),
         (plate("ABC123 DEF456"), "/vehicles/0/plate", Fault::WrongForm),
+        (plate("AB123 CD456"), "/vehicles/0/plate", Fault::WrongForm),
+        (plate("AB123 (CD456)"), "/vehicles/0/plate", Fault::WrongForm),
+        (waybill("176-12345675, 176-12345686"), number, Fault::WrongForm),
         (imo("9074728"), "/vessels/0/imo", Fault::CheckDigit),
         (imo("907472"), "/vessels/0/imo", Fault::WrongForm),
         (imo("0000000"), "/vessels/0/imo", Fault::WrongForm),
@@ -84,6 +90,27 @@ fn a_declaration_only_warns_and_matches_by_the_probable_value() {
         let is_found = |key: &MatchKey| key.matches(&key.bare().qualified(Some("UY")));
         assert!(keys.iter().any(|it| &*it.value == value && is_found(it)), "{fields}: {keys:?}");
     }
+}
+
+#[test]
+fn a_country_mark_or_an_imo_number_in_the_text_gives_a_further_key() {
+    let plate = |text| json!({ "vehicles": [{ "plate": text }] });
+    for (document, expected) in [
+        (plate("PY-HBT771"), "PYHBT771 HBT771/PY"),
+        (plate("AAHK 482 py"), "AAHK482PY AAHK482/PY"),
+        (plate("AB 123 CD"), "AB123CD"),
+        (
+            json!({ "vessels": [{ "name": "Ever Given (IMO 9811000)" }] }),
+            "EVERGIVEN/9811000 9811000",
+        ),
+        (json!({ "vessels": [{ "name": "Santa Imola" }] }), "SANTAIMOLA"),
+    ] {
+        let describe =
+            |key: MatchKey| Vec::from_iter([key.value].into_iter().chain(key.qualifier)).join("/");
+        let keys = Vec::from_iter(conveyance_keys(&document).into_iter().map(describe));
+        assert_eq!(keys.join(" "), expected);
+    }
+    assert!(MatchKey::parse(MatchKind::Vessel, "Ever Given (IMO 9811000)").is_err());
 }
 
 #[test]

@@ -72,8 +72,8 @@ fn invalid_examples_report_exactly_the_expected_errors() {
     assert!(differing.is_empty(), "{}", differing.join("\n"));
     // A document with this error is too large to keep as an example.
     seen.insert(Fault::TooLarge);
-    // This error depends on the node's tables, not on the document.
-    seen.insert(Fault::TableMissing);
+    // These codes depend on what the node holds, not on the document.
+    seen.extend([Fault::TableMissing, Fault::SchemaNotAccepted]);
     let unseen: Vec<_> = Fault::ALL.iter().filter(|fault| !seen.contains(fault)).collect();
     assert!(unseen.is_empty(), "no example has {unseen:?}");
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use precinto_protocol::agreements::{Share, annex::Clause};
 use precinto_records::{
     FILEABLE_TYPES, RecordType, Schema,
-    sharing::{ADDED_FIELDS, Acceptance, combine, effective_share},
+    sharing::{ADDED_FIELDS, Acceptance, Combination, combine, effective_share, includes_scope},
 };
 use serde_json::Value;
 
@@ -113,12 +113,26 @@ fn each_added_field_comes_from_the_agreement_that_shares_most_of_it() {
         (annexed(&["/place", caption]), 0, format!("/author {caption}")),
         (annexed(&["/vessels", "/seal_numbers"]), 1, "/vessels /seal_numbers".into()),
     ] {
-        let (chosen, combined) = combine([&old, &other].into_iter()).unwrap();
+        let Combination { position: chosen, share: combined, .. } =
+            combine([&old, &other].into_iter()).unwrap();
         let actual = BTreeSet::from_iter(combined.withheld.iter().map(String::as_str));
         assert_eq!(
             (chosen, actual),
             (position, withheld.split_whitespace().collect()),
             "{other:?}"
         );
+    }
+}
+
+#[test]
+fn a_scope_includes_only_narrower_lists_of_chapters() {
+    let limited = |chapters: &[u8]| Share { chapters: chapters.into(), ..annexed(&[]) };
+    for (wide, narrow, expected) in [
+        (&[][..], &[8][..], true),
+        (&[8, 9], &[8], true),
+        (&[8], &[8, 9], false),
+        (&[8], &[], false),
+    ] {
+        assert_eq!(includes_scope(&limited(wide), &limited(narrow)), expected);
     }
 }

@@ -154,7 +154,7 @@ pub struct FindingLinks {
     pub(super) lookouts: Arc<LookoutTargets>,
     /// The partners' findings, by the numbers of the member's authorizations that they name.
     by_own_number: BTreeSet<(String, FindingKey)>,
-    /// Those numbers whose authorizations have ended.
+    /// The numbers in `by_own_number` whose authorizations have ended.
     ended_numbers: BTreeSet<String>,
     /// The times and the last sequence number at which `ended_numbers` was computed.
     ended_as_of: Option<(AsOf, u64)>,

@@ -14,8 +14,9 @@ use precinto_protocol::{
 use precinto_records::{MatchKey, MatchKind};
 
 use super::{
-    Finding, FindingKey, FindingLinks, LinkedFinding, Shipment, is_service_role, links::first_key,
-    shipment::consignment_key,
+    Finding, FindingKey, FindingLinks, LinkedFinding, Shipment, is_service_role,
+    links::first_key,
+    shipment::{consignment_key, consignment_keys},
 };
 use crate::{CheckedEntry, Checker};
 
@@ -103,18 +104,26 @@ impl Suspects {
                 None => checker.firm_of(*tag, party).tags,
             });
         }
-        // Only a firm's identifier can answer for a firm, so a list takes no `name`.
-        let stated = MatchKind::split_private(text).filter(|(kind, _)| *kind != MatchKind::Name);
-        let stated = stated.and_then(|(kind, value)| MatchKey::parse(kind, value).ok());
-        let key = stated.or_else(|| consignment_key(ConsignmentScheme::Container, text));
-        let is_guess = key.is_none() && tags.is_empty();
-        let guesses = [MatchKind::Plate, MatchKind::Vessel].into_iter().filter(|_| is_guess);
-        let guesses = guesses.filter_map(|kind| MatchKey::parse(kind, text).ok());
-        // A word without a digit is more probably the name of a firm than of a vessel.
-        let guesses = guesses.filter(|it| it.value.contains(char::is_numeric));
+        let stated = text.trim().split_once([' ', ':']);
+        let stated = stated.and_then(|(name, value)| Some((MatchKind::named(name)?, value)));
+        let mut keys = match stated {
+            // Only a firm's identifier can answer for a firm, so a list takes no `name`.
+            None | Some((MatchKind::Name, _)) => {
+                Vec::from_iter(consignment_key(ConsignmentScheme::Container, text))
+            }
+            Some((MatchKind::Consignment(scheme), value)) => consignment_keys(scheme, value),
+            Some((kind, value)) => MatchKey::probable(kind, value),
+        };
+        let is_guess = keys.is_empty() && tags.is_empty();
+        if is_guess {
+            let kinds = [MatchKind::Plate, MatchKind::Vessel, MatchKind::TransportDocument];
+            keys.extend(kinds.into_iter().filter_map(|kind| MatchKey::parse(kind, text).ok()));
+            // A word without a digit is more probably the name of a firm than of a vessel.
+            keys.retain(|it| it.value.contains(char::is_numeric));
+        }
         Suspects {
             firms: Vec::from_iter((!tags.is_empty()).then(|| (String::new(), tags))),
-            keys: key.into_iter().chain(guesses).collect(),
+            keys,
             is_guess,
             ..Suspects::default()
         }

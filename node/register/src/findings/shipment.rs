@@ -34,7 +34,7 @@ pub(super) fn consignment_key(scheme: ConsignmentScheme, text: &str) -> Option<M
 
 /// Like [`consignment_key`], but also finds the containers in a text that has several, or that has
 /// other characters around a container's number.
-fn consignment_keys(scheme: ConsignmentScheme, text: &str) -> Vec<MatchKey> {
+pub(super) fn consignment_keys(scheme: ConsignmentScheme, text: &str) -> Vec<MatchKey> {
     let whole = consignment_key(scheme, text);
     if whole.is_some() || scheme != ConsignmentScheme::Container {
         return Vec::from_iter(whole);
@@ -101,7 +101,7 @@ impl Shipment {
     }
 
     /// Whether this shipment has all identifiers of `other`, and all its firms in the same roles.
-    pub(super) fn includes(&self, other: &Shipment) -> bool {
+    pub fn includes(&self, other: &Shipment) -> bool {
         other.operators.iter().all(|it| self.operators.contains(it))
             && other.keys.iter().all(|it| self.keys.contains(it))
     }

@@ -4,7 +4,7 @@ mod annexes;
 mod changes;
 mod forms;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 use axum::{Json, extract::State};
 use precinto_member::clock::now_ms;
@@ -20,7 +20,10 @@ use precinto_protocol::{
     commitment::RecordType,
     identity::Role,
 };
-use precinto_records::{FILEABLE_TYPES, sharing::combine};
+use precinto_records::{
+    FILEABLE_TYPES,
+    sharing::{Combination, combine, includes_scope},
+};
 use precinto_register::ALERT_PURPOSES;
 use precinto_wire::agreements::TermChange;
 use serde::{Deserialize, Serialize};
@@ -393,6 +396,11 @@ struct GrantAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     also_withheld: Vec<String>,
+    /// The other agreements that share photos or new fields that `agreement` withholds. If such an
+    /// agreement covers only some categories or chapters, `share` does not include its fields.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    supplemented_by: Vec<String>,
 }
 
 impl GrantAnswer {
@@ -406,12 +414,21 @@ impl GrantAnswer {
             agreement: None,
             share: None,
             also_withheld: Vec::new(),
+            supplemented_by: Vec::new(),
         };
         let grants = covering(agreements, request, now_ms);
         let effective = |it: &Grant<'_>| newest_share(it.share, annexes.clauses(&it.agreement.id));
         let shares = Vec::from_iter(grants.iter().map(effective));
-        let Some((position, combined)) = combine(shares.iter()) else { return answer };
+        let Some(Combination { position, .. }) = combine(shares.iter()) else { return answer };
         let Grant { agreement, share } = grants[position];
+        let chosen = &shares[position];
+        let supplements = |other: &Share| {
+            combine([chosen, other].into_iter()).is_some_and(|it| !it.contributors.is_empty())
+        };
+        let supplementing = grants.iter().zip(&shares).filter(|(_, it)| supplements(it));
+        answer.supplemented_by = supplementing.map(|(it, _)| it.agreement.id.clone()).collect();
+        let as_wide = shares.iter().filter(|it| includes_scope(it, chosen));
+        let combined = combine(as_wide).map_or(Cow::Borrowed(chosen), |it| it.share);
         let mut share = share.clone();
         share.withheld.retain(|it| combined.withheld.contains(it));
         answer.also_withheld = also_withheld(&share, &combined);

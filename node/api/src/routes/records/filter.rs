@@ -6,7 +6,9 @@
 
 use precinto_import::{codes_named, country};
 use precinto_protocol::records::{Category, Finding, RecordId};
-use precinto_records::{CodeList, CodedField, MatchKind, RecordType, Terms};
+use precinto_records::{
+    CodeList, CodedField, MatchKey, MatchKind, RecordType, Schema, Terms, sharing::annexed_fields,
+};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -244,10 +246,19 @@ impl FindParams {
         }
         let text = self.text.as_deref().unwrap_or_default();
         check_words(text)?;
-        match record_type {
+        let add_words = |terms: &mut Terms| match record_type {
             RecordType::ControlResult => add_words_and_names(text, terms),
             _ => terms.add_words(text),
+        };
+        let has_conveyances = annexed_fields(Schema::newest(record_type)).next().is_some();
+        if !has_conveyances || !text.contains(char::is_numeric) {
+            add_words(terms);
+            return Ok(());
         }
+        // The whole text may also be a number such as a plate, in any spelling.
+        let keys = MatchKind::PRIVATE.into_iter().filter_map(|it| MatchKey::parse(it, text).ok());
+        let queries = keys.map(|key| build_query(|it| it.add_key(&key)));
+        terms.require_any_of(queries.chain([build_query(add_words)]).collect());
         Ok(())
     }
 
@@ -411,7 +422,7 @@ fn build_query(add: impl FnOnce(&mut Terms)) -> Terms {
 
 #[cfg(test)]
 mod tests {
-    use precinto_records::{Record, Schema};
+    use precinto_records::Record;
 
     use super::*;
 
@@ -424,6 +435,20 @@ mod tests {
         let codes = ["hashish", "fentanilo", "LSD", "cocaine and crack", "aspirin"].map(read);
         let expected = ["cannabis-resin", "opioids", "hallucinogens", "cocaine", ""];
         assert_eq!(codes.map(Option::unwrap_or_default), expected);
+    }
+
+    #[test]
+    fn a_text_search_finds_a_plate_in_any_spelling_and_still_finds_words() {
+        let schema = Schema::newest(RecordType::ControlResult).hash();
+        let text =
+            r#"{"vehicles": [{"plate": "SBA1234"}], "lines": [{"description": "500 bags"}]}"#;
+        let record = Record::from_stored(schema, text).unwrap().terms();
+        for (text, is_found) in [("sba 1234", true), ("bags 500", true), ("SBA 1235", false)] {
+            let params = FindParams { text: Some(text.into()), ..FindParams::default() };
+            let query =
+                build_query(|it| assert!(params.add_texts(RecordType::ControlResult, it).is_ok()));
+            assert_eq!(query.matches(&record), is_found, "{text}");
+        }
     }
 
     #[test]

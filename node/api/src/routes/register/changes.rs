@@ -253,8 +253,11 @@ pub(crate) async fn list(
     )?;
     record_shown_findings(&state.member, &caller, read_versions).await?;
     let can_list_findings = total_findings.is_some() && limit > 0;
-    let finding_gaps =
-        state.member.findings.omitted_owners(can_list_findings, incomplete_owners).await?;
+    let finding_gaps = state
+        .member
+        .findings
+        .omitted_owners(can_list_findings, incomplete_owners, Vec::new())
+        .await?;
     let rows = RowBuilder {
         names: names.report_reads_or_clear(&state.member, &caller).await,
         removals,

@@ -29,6 +29,8 @@ pub(crate) struct Indexes {
     pub(crate) findings: Arc<Findings>,
     pub(crate) agreements: Vec<Agreement>,
     pub(crate) partners_without_alerts: Vec<String>,
+    /// The kinds for which those partners were last requested.
+    pub(crate) screened_kinds: Vec<precinto_records::MatchKind>,
     /// Whether the node reports that it is not ready.
     pub(crate) is_catching_up: bool,
     /// The error of every request for names.
@@ -91,7 +93,11 @@ impl SearchPort for FakeRecords {
         Box::pin(async { Ok(self.indexes().agreements.clone()) })
     }
 
-    fn partners_without_alerts(&self) -> PortFuture<'_, Vec<String>> {
+    fn partners_without_alerts(
+        &self,
+        kinds: Vec<precinto_records::MatchKind>,
+    ) -> PortFuture<'_, Vec<String>> {
+        self.indexes().screened_kinds = kinds;
         Box::pin(async { Ok(self.indexes().partners_without_alerts.clone()) })
     }
 

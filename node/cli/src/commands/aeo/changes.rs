@@ -144,9 +144,9 @@ pub(in crate::commands) fn warn_of_missing_findings(finding_gaps: &FindingGaps) 
     }
     if let Some(partners) = partners_without_alerts(finding_gaps) {
         output::notice(format_args!(
-            "warning: findings of {partners} may be missing, or may not name their firms. Alerts \
-             need an agreement in force for mutual-recognition or joint-operation that shares /operators. Of several \
-             agreements, the one that withholds the fewest fields must share /operators too"
+            "warning: findings of {partners} may be missing. A finding matches only by the fields \
+             that an agreement in force shares for mutual-recognition or joint-operation. Plates, \
+             vessels, seals, documents and names need an annex: see `precinto agreement check`"
         ));
     }
 }

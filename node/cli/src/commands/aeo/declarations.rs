@@ -57,13 +57,7 @@ pub(super) async fn run(
                 client.aeo_check_declarations_with(&texts, with_findings).keep_json(),
             )
             .await?;
-        let batch_gaps: FindingGaps = response.decode()?;
-        if !batch_gaps.findings_not_permitted.is_empty() {
-            finding_gaps.findings_not_permitted = batch_gaps.findings_not_permitted;
-        }
-        finding_gaps.findings_incomplete.extend(batch_gaps.findings_incomplete);
-        finding_gaps.findings_incomplete.sort_unstable();
-        finding_gaps.findings_incomplete.dedup();
+        finding_gaps.merge(response.decode()?);
         checked.append_page(response, "declarations", |it| &mut it.declarations);
     }
     for (document, result) in

@@ -436,6 +436,10 @@ pub(super) fn print(record: &KeptRecord, extra_fields: &additions::Record) {
     if let Some(sharing) = &record.sharing {
         let terms = match &sharing.agreements[..] {
             [] => "no agreement in force covers this copy".into(),
+            ids if sharing.purposes.is_empty() => format!(
+                "purposes that differ by field, under {}; see `precinto record find --purpose`",
+                ids.join(", ")
+            ),
             ids => format!("{}, under {}", sharing.purposes.join(", "), ids.join(", ")),
         };
         let until =

@@ -106,15 +106,7 @@ impl ScoreResults {
         &mut self,
         ScoreResults { outcomes, warnings, performance_since_training, finding_gaps, .. }: ScoreResults,
     ) {
-        let FindingGaps { findings_not_permitted, findings_incomplete } = &mut self.finding_gaps;
-        for (owners, added) in [
-            (findings_not_permitted, finding_gaps.findings_not_permitted),
-            (findings_incomplete, finding_gaps.findings_incomplete),
-        ] {
-            owners.extend(added);
-            owners.sort_unstable();
-            owners.dedup();
-        }
+        self.finding_gaps.merge(finding_gaps);
         self.outcomes.extend(outcomes);
         self.warnings.retain(|existing| warnings.iter().all(|it| it.code != existing.code));
         self.warnings.extend(warnings);

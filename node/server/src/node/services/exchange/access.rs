@@ -15,13 +15,19 @@ use precinto_protocol::{
     identity::Role,
     records::Version,
 };
-use precinto_records::{Facts, RecordType, sharing::is_added_field};
+use precinto_records::{
+    Facts, RecordType,
+    sharing::{has_field_of, is_added_field},
+};
 use precinto_register::ALERT_PURPOSES;
 
 use super::{
     AgreementView, Basis, Exchange, Subject, state::CopyTerms, usage::has_purpose, vault_error,
 };
-use crate::node::{health::clock::wall_clock_ms, services::ledger_state::shares_photos};
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::ledger_state::{SignedAgreements, shares_photos},
+};
 
 /// The terms of one read of a partner's copy.
 struct ReadTerms<'a> {
@@ -31,7 +37,47 @@ struct ReadTerms<'a> {
     grants: Vec<Grant<'a>>,
 }
 
-impl ReadTerms<'_> {
+impl<'a> ReadTerms<'a> {
+    /// Completes the terms of a copy whose photos or annexed fields some of `self.grants` do not
+    /// share. Adds the agreements that do share them, and returns the purposes for which the whole
+    /// copy may be used. Returns `None` for any other copy.
+    fn add_contributors(
+        &mut self,
+        signed: &'a SignedAgreements,
+        covering: &[Grant<'a>],
+        shown: &Entry,
+    ) -> Option<BTreeSet<Purpose>> {
+        let further_withheld = |grant: &Grant<'a>| {
+            grant.share.withheld.iter().filter(|field| !shown.withheld.contains(field))
+        };
+        // Most copies end here, before their document is parsed.
+        self.grants.iter().flat_map(further_withheld).next()?;
+        let document = serde_json::from_str(&shown.text).ok()?;
+        let lacks_shown_field = |grant: &Grant<'a>| {
+            let record_type = grant.share.record_type;
+            further_withheld(grant)
+                .any(|it| is_added_field(record_type, it) && has_field_of(&document, it))
+        };
+        self.grants.iter().find(|it| lacks_shown_field(it))?;
+        let mut purposes = self.purposes();
+        purposes.retain(|purpose| {
+            let grants = covering.iter().copied().filter(|it| has_purpose(it, Some(*purpose)));
+            signed.combine(grants).is_some_and(|it| !lacks_shown_field(&it))
+        });
+        let listed = Vec::from_iter(self.grants.iter().map(|it| &it.agreement.id));
+        let is_listed = |grant: &Grant<'a>| listed.contains(&&grant.agreement.id);
+        // An agreement contributes if it shares all those fields, or one that no other shares.
+        let contributes = |grant: &Grant<'a>| {
+            let others =
+                covering.iter().copied().filter(|it| it.agreement.id != grant.agreement.id);
+            !lacks_shown_field(grant)
+                || signed.combine(others).is_some_and(|it| lacks_shown_field(&it))
+        };
+        self.grants =
+            covering.iter().copied().filter(|it| is_listed(it) || contributes(it)).collect();
+        Some(purposes)
+    }
+
     fn purposes(&self) -> BTreeSet<Purpose> {
         self.grants.iter().flat_map(|it| &it.agreement.terms.purposes).copied().collect()
     }
@@ -117,11 +163,15 @@ impl Exchange {
             return Ok(Some(Access { entry, sharing: None, state }));
         }
         self.check_can_show_records_of(&version.member)?;
-        let Some(terms) = self.terms(agreement_view, subject, grants, &entry.withheld, purpose)?
+        let all_grants = grants.clone();
+        let Some(mut terms) =
+            self.terms(agreement_view, subject, grants, &entry.withheld, purpose)?
         else {
             return Ok(None);
         };
         terms.basis.map_or(Ok(()), |basis| basis.restrict(&mut entry))?;
+        let joint_purposes =
+            terms.add_contributors(&agreement_view.agreements, &all_grants, &entry);
         // Compute until when the reader may keep the record. If the copy expires under one
         // agreement while another still shares the same fields, the node fetches it again. The
         // longest retention period therefore applies. If the read has a purpose, only agreements
@@ -138,9 +188,14 @@ impl Exchange {
                 Some(end_ms.max(filed_ms + terms.kept_ms()?))
             });
         }
+        if joint_purposes.is_some() {
+            let joint_end_ms = terms.basis.and_then(|it| it.keep_until_ms(version));
+            ends_ms = ends_ms.into_iter().chain(joint_end_ms).min();
+        }
+        let purposes = joint_purposes.unwrap_or_else(|| terms.purposes());
         let sharing = Sharing {
             agreements: terms.grants.iter().map(|it| it.agreement.id.clone()).collect(),
-            purposes: terms.purposes().into_iter().map(Purpose::name).map(str::to_owned).collect(),
+            purposes: purposes.into_iter().map(Purpose::name).map(str::to_owned).collect(),
             keep_until_ms: ends_ms,
         };
         Ok(Some(Access { entry, sharing: Some(sharing), state }))

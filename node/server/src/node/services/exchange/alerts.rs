@@ -12,8 +12,8 @@ use precinto_protocol::{
     identity::MemberId,
     records::Version,
 };
-use precinto_records::{Facts, RecordType, Schema};
-use precinto_register::ALERT_PURPOSES;
+use precinto_records::{Facts, MatchKind, RecordType, Schema, sharing::includes_scope};
+use precinto_register::{ALERT_PURPOSES, Shipment};
 use serde_json::Value;
 
 use super::{AgreementView, Basis, Exchange, Subject};
@@ -28,6 +28,8 @@ pub(in crate::node) struct AlertDocument {
     pub ends_ms: Option<u64>,
     /// Whether an agreement withholds the fields that identify the operators.
     pub hides_operators: bool,
+    /// Whether `document` lacks firms or identifiers that the stored copy has.
+    pub hides_received_keys: bool,
 }
 
 impl Exchange {
@@ -52,6 +54,8 @@ impl Exchange {
         newest: &Version<Facts>,
     ) -> Result<Option<AlertDocument>, NodeError> {
         let Some(copy) = self.copy_of(version)? else { return Ok(None) };
+        let parse = |text: &str| serde_json::from_str(text).map_err(|it| internal(&it.into()));
+        let received = Shipment::read(&parse(&copy.text)?);
         let subject = Subject { record_type: RecordType::ControlResult, version, newest };
         let terms = agreement_view.copy_terms(&self.member, subject, Some(&copy))?;
         let (basis, copy) = match select_alert_basis(&agreement_view.agreements, &terms.grants) {
@@ -67,11 +71,12 @@ impl Exchange {
             None => (None, None),
         };
         let Some((basis, copy)) = basis.zip(copy) else { return Ok(None) };
-        let document = serde_json::from_str(&copy.text).map_err(|error| internal(&error.into()))?;
+        let document = parse(&copy.text)?;
         let ends_ms = basis.keep_until_ms(version).into_iter().chain(terms.ends_ms).min();
         let hides_operators = basis.withheld().iter().chain(&copy.withheld).any(is_operator_field);
         let document = basis.visible_document(&document, &copy.withheld).into_owned();
-        Ok(Some(AlertDocument { document, ends_ms, hides_operators }))
+        let hides_received_keys = !Shipment::read(&document).includes(&received);
+        Ok(Some(AlertDocument { document, ends_ms, hides_operators, hides_received_keys }))
     }
 
     /// Returns an agreement that has shared a partner's version for alerts, even if it is no longer
@@ -127,10 +132,12 @@ impl Exchange {
     }
 
     /// Returns the partners whose control results cannot raise an alert on a firm, because their
-    /// sharing is suspended, has no purpose that permits alerts, or withholds the operators.
+    /// sharing is suspended, has no purpose that permits alerts, or withholds the operators. Also
+    /// returns those that withhold keys of one of the `kinds` in some results.
     pub(in crate::node) fn partners_without_alerts(
         &self,
         agreement_view: &AgreementView,
+        kinds: &[MatchKind],
     ) -> Vec<MemberId> {
         let record_type = RecordType::ControlResult;
         let signed = &agreement_view.agreements;
@@ -143,7 +150,9 @@ impl Exchange {
                 return granted(agreements, &query, now_ms).err() == Some(Obstacle::Suspended);
             };
             let alert_grant = select_alert_basis(signed, &grants).and_then(|it| it.grant);
-            alert_grant.is_none_or(|it| hides_operators(&it)) || hides_operators(&delivery_grant)
+            alert_grant.is_none_or(|it| hides_operators(&it))
+                || hides_operators(&delivery_grant)
+                || hides_keys(signed, &grants, kinds)
         };
         let parties = agreements.iter().flat_map(|it| &it.parties).map(|it| &it.member);
         BTreeSet::from_iter(parties)
@@ -173,6 +182,21 @@ fn agreements_as_of(agreements: &[Agreement], time_ms: u64) -> Vec<Agreement> {
 fn select_alert_basis<'a>(signed: &'a SignedAgreements, grants: &[Grant<'a>]) -> Option<Basis<'a>> {
     let permitting = grants.iter().copied().filter(|it| permits_alerts(it.agreement));
     signed.combine(permitting).map(Basis::from_grant)
+}
+
+/// Whether some results may raise alerts, but not by keys of one of the `kinds`. Each agreement's
+/// results are considered separately, because another agreement may share the keys only for some
+/// categories or chapters.
+fn hides_keys(signed: &SignedAgreements, grants: &[Grant<'_>], kinds: &[MatchKind]) -> bool {
+    let withholds_keys = |grant: Option<Grant<'_>>| {
+        let mut fields = kinds.iter().flat_map(|it| it.fields());
+        fields.any(|field| grant.is_none_or(|it| it.share.withholds(field)))
+    };
+    grants.iter().filter(|it| permits_alerts(it.agreement)).any(|scope| {
+        let covering = grants.iter().copied().filter(|it| includes_scope(it.share, scope.share));
+        let permitting = covering.clone().filter(|it| permits_alerts(it.agreement));
+        withholds_keys(signed.combine(covering)) || withholds_keys(signed.combine(permitting))
+    })
 }
 
 /// Whether an agreement withholds the operators, or a field that is needed to attribute a finding

@@ -3,7 +3,7 @@
 //! The rules are those of [`precinto_records::sharing`]. This module applies them to the agreements
 //! of one ledger state, and caches the results.
 
-use std::{borrow::Cow, sync::OnceLock};
+use std::sync::OnceLock;
 
 use precinto_protocol::{
     agreements::{Agreement, Grant, Share, annex::Clause},
@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use precinto_records::{
     Facts, RecordType, Schema,
-    sharing::{accepted_version, combine, effective_share},
+    sharing::{Combination, accepted_version, combine, effective_share},
 };
 
 /// The agreements that a member has signed.
@@ -23,7 +23,7 @@ pub(in crate::node) struct SignedAgreements {
     /// The agreements as they apply to each version of a schema.
     by_schema_version: Cache<(u32, Vec<Agreement>)>,
     /// The terms that [`SignedAgreements::combine`] has made of several agreements.
-    combined_shares: Cache<Share>,
+    combinations: Cache<Agreement>,
 }
 
 /// A list that only grows, so that references to its entries stay valid. It has a few entries.
@@ -85,19 +85,25 @@ impl SignedAgreements {
     }
 
     /// Selects the grant that applies, and adds the photos and annexed fields that the other grants
-    /// share: see [`combine`].
+    /// share: see [`combine`]. The result has the shortest retention period of the agreements that
+    /// contribute to it. When that period ends, the receiver fetches the remaining fields again.
     pub(in crate::node) fn combine<'a>(
         &'a self,
-        mut grants: impl Iterator<Item = Grant<'a>> + Clone,
+        grants: impl Iterator<Item = Grant<'a>> + Clone,
     ) -> Option<Grant<'a>> {
-        let (position, share) = combine(grants.clone().map(|it| it.share))?;
-        let share = match share {
-            Cow::Borrowed(share) => share,
-            Cow::Owned(share) => {
-                self.combined_shares.get_or_insert(|it| *it == share, || share.clone())
-            }
-        };
-        Some(Grant { share, ..grants.nth(position)? })
+        let Combination { position, share, contributors } =
+            combine(grants.clone().map(|it| it.share))?;
+        let chosen = grants.clone().nth(position)?;
+        if contributors.is_empty() {
+            return Some(chosen);
+        }
+        let sources = contributors.into_iter().filter_map(|it| grants.clone().nth(it));
+        let periods = sources.chain([chosen]).filter_map(|it| it.agreement.terms.keep_days);
+        let mut combined = chosen.agreement.clone();
+        combined.terms.keep_days = periods.min();
+        combined.terms.shares = vec![share.into_owned()];
+        let agreement = self.combinations.get_or_insert(|it| *it == combined, || combined.clone());
+        Some(Grant { agreement, share: &agreement.terms.shares[0] })
     }
 
     /// Returns the newest version of a type's schema that an agreement's annex accepts, or 0.

@@ -113,6 +113,8 @@ fn revision(
             let document = alert_document.as_ref().map_or(&Value::Null, |it| &it.document);
             if let Some(mut finding) = Finding::read(&version, document) {
                 finding.hides_firms |= alert_document.as_ref().is_some_and(|it| it.hides_operators);
+                finding.hides_received_keys =
+                    alert_document.as_ref().is_some_and(|it| it.hides_received_keys);
                 earlier.push((Arc::new(finding), replaced_ms));
             }
             retention_ends.extend(alert_document.and_then(|it| it.ends_ms));

@@ -24,7 +24,7 @@ use precinto_protocol::{
     agreements::Agreement, commitment::Disclosure, identity::MemberId, records::RecordId,
     registry::Node,
 };
-use precinto_records::{Facts, RecordType, Terms};
+use precinto_records::{Facts, MatchKind, RecordType, Terms};
 use precinto_register::{
     Finding, Findings, Grade, NameIndex, NameQuery, OperatorDetails, Register,
 };
@@ -236,8 +236,10 @@ impl SearchPort for Indexes {
         }))
     }
 
-    fn partners_without_alerts(&self) -> PortFuture<'_, Vec<MemberId>> {
-        Box::pin(self.read(|exchange, agreements| Ok(exchange.partners_without_alerts(agreements))))
+    fn partners_without_alerts(&self, kinds: Vec<MatchKind>) -> PortFuture<'_, Vec<MemberId>> {
+        Box::pin(self.read(move |exchange, agreements| {
+            Ok(exchange.partners_without_alerts(agreements, &kinds))
+        }))
     }
 
     fn incomplete_owners(&self, types: &[RecordType], owner: Option<&str>) -> Vec<MemberId> {

@@ -72,3 +72,16 @@ fn filing_warns_until_each_covering_partner_has_signed_an_annex() {
     sign_with_annex(&mut channel, "trucks");
     assert_eq!(warning(&mut channel, "control-result/3", &with_seal), None);
 }
+
+#[test]
+fn new_fields_are_kept_only_as_long_as_their_own_agreement_permits() {
+    let (mut channel, result) = with_result();
+    let terms = Terms { keep_days: Some(3000), ..sharing(RESULT, &["/author"]) };
+    propose_with_annex(&mut channel, "trucks", terms);
+    sign_with_annex(&mut channel, "trucks");
+    let state = channel.state();
+    let signed = state.agreements(RECEIVER).unwrap();
+    let grant = state.grant(&signed, RECEIVER, RESULT, &result).unwrap().unwrap();
+    assert_eq!((&*grant.agreement.id, grant.agreement.terms.keep_days), ("old", Some(3000)));
+    assert!(grant.share.withheld.is_empty());
+}
