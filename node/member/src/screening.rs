@@ -165,8 +165,11 @@ impl Member {
             snapshot.lookouts.check_readable()?;
             let screen = |item| {
                 let suspects = suspects_of(item, snapshot);
-                kinds.extend(suspects.keys.iter().filter(|_| !suspects.is_guess).map(|it| it.kind));
                 let findings = snapshot.links.matching(&suspects, snapshot.now.effective_ms);
+                kinds.extend(suspects.keys.iter().filter(|_| !suspects.is_guess).map(|it| it.kind));
+                kinds.extend(
+                    findings.iter().flat_map(|it| &it.kinds).chain(&suspects.apparent_kind),
+                );
                 let lookouts = snapshot.lookouts.matching(&suspects);
                 summarize(Matches { suspects, findings, lookouts })
             };
@@ -207,11 +210,13 @@ impl Member {
         };
         let mut counted = BTreeMap::new();
         let summarize = |Matches { suspects, findings, lookouts }| {
-            let is_matched = |key: &MatchKey| {
-                findings.iter().any(|it| it.kinds.contains(&key.kind))
-                    || lookouts.iter().any(|it| it.lookout.scheme == key.kind.name())
+            let is_matched = |key: &&MatchKey| {
+                let mut watched = lookouts.iter().map(|it| &it.lookout);
+                findings.iter().any(|it| it.has(key))
+                    || watched.any(|it| it.scheme == key.kind.name() && it.identifier == *key.value)
             };
-            let key = suspects.keys.into_iter().find(|it| !suspects.is_guess || is_matched(it));
+            let stated_key = suspects.keys.first().filter(|_| !suspects.is_guess);
+            let key = suspects.keys.iter().find(is_matched).or(stated_key).cloned();
             let is_identified = key.is_some() || !suspects.firms.is_empty();
             counted.extend(findings.iter().map(|it| (it.finding.key.clone(), it.finding.clone())));
             ScreenedEntry {

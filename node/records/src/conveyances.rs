@@ -18,12 +18,19 @@ use crate::{
 /// of six characters.
 const PLATE_CHARS: std::ops::RangeInclusive<usize> = 2..=11;
 
+/// The length of most plates. The identifiers of firms are usually longer.
+const USUAL_PLATE_CHARS: std::ops::RangeInclusive<usize> = 5..=8;
+
 /// Maximum number of groups in which people write a plate, as in `AB 123 CD`.
 const MAX_PLATE_WORDS: usize = 3;
 
 /// Minimum length of each part of a text that counts as several numbers. Shorter parts belong to
 /// one number, as in the plate `12/34567`.
 const MIN_PART_CHARS: usize = 5;
+
+/// The same minimum for a transport document, whose number often has long parts of its own, as in
+/// `MVD/20260042`.
+const MIN_DOCUMENT_PART_CHARS: usize = 9;
 
 /// Abbreviations that people write before a vessel's name, after [`fold`]: motor vessel, motor
 /// tanker and motonave.
@@ -91,10 +98,20 @@ fn number(text: &str) -> Result<String, Flaw> {
 
 /// Reads a number with `read_one`, and refuses a list of numbers.
 fn single(text: &str, is_separator: fn(char) -> bool, read_one: Reader) -> Result<String, Flaw> {
-    let parts = text.split(is_separator).filter_map(|it| read_one(it).ok());
-    let probable_values = Vec::from_iter(parts.filter(|it| it.chars().count() >= MIN_PART_CHARS));
+    refuse_list(text.split(is_separator), MIN_PART_CHARS, read_one)?;
+    read_one(text)
+}
+
+/// Fails if several of `parts` are numbers of at least `min_chars` characters.
+fn refuse_list<'a>(
+    parts: impl Iterator<Item = &'a str>,
+    min_chars: usize,
+    read_one: Reader,
+) -> Result<(), Flaw> {
+    let numbers = parts.filter_map(|it| read_one(it).ok());
+    let probable_values = Vec::from_iter(numbers.filter(|it| it.chars().count() >= min_chars));
     if probable_values.len() < 2 {
-        return read_one(text);
+        return Ok(());
     }
     Err(Flaw { probable_values, ..Flaw::wrong_form("has several numbers: make an entry for each") })
 }
@@ -138,12 +155,30 @@ fn marked_plate(text: &str) -> Option<MatchKey> {
     })
 }
 
+/// Returns the country that follows a plate in brackets, as in `HBT771 (PY)`.
+fn bracketed_country(text: &str) -> Option<&str> {
+    let (_, mark) = text.trim_end().strip_suffix(')')?.rsplit_once('(')?;
+    Some(mark).filter(|it| is_country_code(it))
+}
+
 fn seal(text: &str) -> Result<String, Flaw> {
     single(text, separates_short_numbers, number)
 }
 
+/// Reads a document's number, without the abbreviation that may precede an airline's waybill.
+fn one_document_number(text: &str) -> Result<String, Flaw> {
+    let value = number(text)?;
+    let digits = value.strip_prefix("AWB").or_else(|| value.strip_prefix("MAWB"));
+    let is_waybill = |it: &&str| it.len() == 11 && it.bytes().all(|byte| byte.is_ascii_digit());
+    Ok(digits.filter(is_waybill).unwrap_or(&value).to_owned())
+}
+
 fn document_number(text: &str) -> Result<String, Flaw> {
-    single(text, |it| SEPARATORS.contains(&it), number)
+    let value = single(text, |it| SEPARATORS.contains(&it), one_document_number)?;
+    for is_separator in [separates_short_numbers, char::is_whitespace] {
+        refuse_list(text.split(is_separator), MIN_DOCUMENT_PART_CHARS, one_document_number)?;
+    }
+    Ok(value)
 }
 
 /// Reads a number of `length` digits, whose last digit is `check_digit` of the others.
@@ -190,16 +225,19 @@ fn not_empty(value: String) -> Result<String, Flaw> {
 /// Splits a text such as `Ever Given (IMO 9811000)` into the folded name and the IMO number.
 fn split_imo(text: &str) -> (String, Option<String>) {
     let name = fold(text);
-    let split = name.rsplit_once(" imo").and_then(|(name, rest)| {
+    let split = format!(" {name}").rsplit_once(" imo").and_then(|(name, rest)| {
         let digits = rest.trim_start().split(' ').next()?;
-        Some((name.to_owned(), Some(imo(digits).ok()?)))
+        Some((name.trim_start().to_owned(), Some(imo(digits).ok()?)))
     });
     split.unwrap_or((name, None))
 }
 
 /// Reads a vessel's name without its IMO number, and without a voyage such as `V.123` or `047N`.
 fn vessel_name(text: &str) -> Result<String, Flaw> {
-    let (name, _) = split_imo(text);
+    let (name, number) = split_imo(text);
+    if name.is_empty() && number.is_some() {
+        return Err(Flaw::wrong_form("is an IMO number, and not a name"));
+    }
     let name = VESSEL_PREFIXES.iter().find_map(|it| name.strip_prefix(it)).unwrap_or(&name);
     let digit_count = |word: &str| word.bytes().filter(u8::is_ascii_digit).count();
     let words = Vec::from_iter(name.split(' '));
@@ -243,8 +281,11 @@ fn legal_form(name: &str) -> Option<u8> {
 
 /// Returns an entry's country. An invalid code counts as unknown, so that it prevents no match.
 fn country<'a>(entry: &JsonNode<'a>) -> Option<&'a str> {
-    let is_code = |text: &&str| text.len() == 2 && text.bytes().all(|it| it.is_ascii_uppercase());
-    entry.text("country").filter(is_code)
+    entry.text("country").filter(|it| is_country_code(it))
+}
+
+fn is_country_code(text: &str) -> bool {
+    text.len() == 2 && text.bytes().all(|it| it.is_ascii_uppercase())
 }
 
 /// Reads a value that a person has typed.
@@ -279,8 +320,29 @@ impl MatchKey {
             |read: Result<String, Flaw>| read.map_or_else(|it| it.probable_values, |it| vec![it]);
         let waybills = (kind == MatchKind::TransportDocument).then(|| values(air_waybill(text)));
         let all = values(read_typed(kind, text)).into_iter().chain(waybills.into_iter().flatten());
-        let marked = marked_plate(text).filter(|_| kind == MatchKind::Plate);
-        all.map(|it| MatchKey::new(kind, &it)).chain(marked).collect()
+        let keys = all.map(|it| MatchKey::new(kind, &it));
+        if kind != MatchKind::Plate {
+            return keys.collect();
+        }
+        keys.map(|it| it.qualified(bracketed_country(text))).chain(marked_plate(text)).collect()
+    }
+}
+
+impl MatchKind {
+    /// Returns the kind whose usual form a text has: a valid IMO number, a valid number of an
+    /// airline's waybill, or a plate of letters and digits.
+    pub fn recognize(text: &str) -> Option<MatchKind> {
+        let is_usual_plate = |value: String| {
+            USUAL_PLATE_CHARS.contains(&value.chars().count())
+                && value.contains(char::is_alphabetic)
+        };
+        [
+            (MatchKind::Vessel, imo(text).is_ok()),
+            (MatchKind::TransportDocument, air_waybill(text).is_ok()),
+            (MatchKind::Plate, plate(text).is_ok_and(is_usual_plate)),
+        ]
+        .into_iter()
+        .find_map(|(kind, fits)| fits.then_some(kind))
     }
 }
 
@@ -296,16 +358,19 @@ impl Conveyances {
     pub(crate) fn read(document: &JsonNode<'_>) -> Conveyances {
         let mut all = Conveyances::default();
         for vehicle in document.entries("vehicles") {
+            let country = country(&vehicle).or(vehicle.text("plate").and_then(bracketed_country));
             for key in all.read_field(vehicle.field("plate"), MatchKind::Plate, plate) {
-                all.keys.push(key.qualified(country(&vehicle)));
+                all.keys.push(key.qualified(country));
             }
             all.keys.extend(vehicle.text("plate").and_then(marked_plate));
         }
         for vessel in document.entries("vessels") {
             let mut numbers = all.read_field(vessel.field("imo"), MatchKind::Vessel, imo);
             numbers.retain(|it| imo(&it.value).is_ok());
-            let number_in_name = vessel.text("name").and_then(|it| split_imo(it).1);
-            numbers.extend(number_in_name.map(|it| MatchKey::new(MatchKind::Vessel, &it)));
+            let texts = ["imo", "name"].into_iter().filter_map(|it| vessel.text(it));
+            let within_texts = texts.filter_map(|it| split_imo(it).1);
+            numbers.extend(within_texts.map(|it| MatchKey::new(MatchKind::Vessel, &it)));
+            numbers.dedup();
             for key in all.read_field(vessel.field("name"), MatchKind::Vessel, vessel_name) {
                 all.keys.push(key.qualified(numbers.first().map(|it| &*it.value)));
             }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use precinto_member::lookouts::Target;
+use precinto_member::{lookouts::Target, screening::ScreenedEntry};
 use precinto_protocol::{aeo::DAY_MS, identity::Role};
 use precinto_records::{Declaration, MatchKey, MatchKind};
 use precinto_register::{Entry, Mention};
@@ -106,6 +106,25 @@ async fn lookouts_on_plates_and_vessels_always_flag() {
     assert_eq!(active.mentioning(&Mention::new("sba-1234", &[]).unwrap()).len(), 2);
 }
 
+async fn screen_list(fixture: &Fixture, texts: &[&str]) -> Vec<ScreenedEntry> {
+    let entries = Vec::from_iter(texts.iter().copied().map(Entry::from));
+    let results = fixture.check(&entries).await.results;
+    let texts = Vec::from_iter(texts.iter().copied().map(str::to_owned));
+    let screened = fixture.member.screen_entries(&login(Role::Officer), &texts, &results).await;
+    screened.expect("the indexes are loaded").results
+}
+
+#[tokio::test]
+async fn a_vessel_matches_even_if_its_number_could_be_a_firms() {
+    let fixture = start_with_aeos();
+    file(&fixture, 1, &truck_seizure());
+    // Whatever its check digit's formula, a scheme of seven digits accepts one of these.
+    for last_digit in 0..10 {
+        let screened = screen_list(&fixture, &[&format!("907472{last_digit}")]).await;
+        assert_eq!(screened[0].finding_count, Some(1), "{last_digit}");
+    }
+}
+
 #[tokio::test]
 async fn a_list_counts_zero_findings_only_for_an_entry_that_states_its_kind() {
     let fixture = start_with_aeos();
@@ -119,16 +138,15 @@ async fn a_list_counts_zero_findings_only_for_an_entry_that_states_its_kind() {
         ("vessel 9074720", Some((MatchKind::Vessel, 1))),
         ("transport-document 176-12345670", Some((MatchKind::TransportDocument, 1))),
         ("176-12345675", Some((MatchKind::TransportDocument, 1))),
+        ("176-12345670", Some((MatchKind::TransportDocument, 1))),
         ("container CSQU3054383", Some((MatchKind::CONTAINER, 0))),
         ("SBA 9999", None),
         ("Río Claro", None),
         ("name Sur S.A.", None),
     ];
-    let texts = rows.map(|(text, _)| text.to_owned());
-    let entries = Vec::from_iter(texts.iter().map(|it| Entry::from(it.as_str())));
-    let results = fixture.check(&entries).await.results;
-    let screened = fixture.member.screen_entries(&login(Role::Officer), &texts, &results).await;
-    for (entry, (text, expected)) in screened.unwrap().results.into_iter().zip(rows) {
+    let screened = screen_list(&fixture, &rows.map(|(text, _)| text)).await;
+    assert_eq!(screened[4].key, Some(MatchKey::new(MatchKind::Plate, "SBA1234")));
+    for (entry, (text, expected)) in screened.into_iter().zip(rows) {
         assert_eq!((entry.key.map(|it| it.kind), entry.finding_count), expected.unzip(), "{text}");
     }
 }
@@ -141,4 +159,8 @@ async fn the_gaps_of_a_screening_depend_on_the_kinds_that_it_compared() {
     let declarations = declarations.map(|it| Declaration::read(it.to_string().as_bytes()));
     fixture.member.screen_declarations(Duration::ZERO, &declarations).await.unwrap();
     assert_eq!(fixture.records.indexes().screened_kinds, [MatchKind::CONTAINER, MatchKind::Plate]);
+    screen_list(&fixture, &["176-12345675", "Frutas 2000 del Sur", "21123456001"]).await;
+    assert_eq!(fixture.records.indexes().screened_kinds, [MatchKind::TransportDocument]);
+    screen_list(&fixture, &["sba 1234"]).await;
+    assert_eq!(fixture.records.indexes().screened_kinds, [MatchKind::Plate]);
 }

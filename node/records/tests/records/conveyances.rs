@@ -32,7 +32,8 @@ fn every_spelling_of_a_value_has_one_key() {
         (Vessel, "9074729", &["9074729", "IMO 9074729", "imo-907 4729"]),
         (Vessel, "MSCGULSUN", &["MSC Gülsün", "M/V MSC GULSUN", "mv msc-gulsun"]),
         (Seal, "EU0012345", &["eu 0012345", "EU-0012345"]),
-        (TransportDocument, "17612345675", &["176-1234 5675"]),
+        (TransportDocument, "17612345675", &["176-1234 5675", "AWB 176-12345675"]),
+        (TransportDocument, "MVD202600042", &["MVD/202600042", "MVD 202600042"]),
         (Name, "FRUTASDELSUR", &["Frutas del Sur S.A.", "FRUTAS DEL SÚR, sociedad anónima"]),
     ] {
         for text in spellings {
@@ -54,6 +55,8 @@ fn a_record_refuses_placeholders_lists_and_wrong_check_digits() {
         (plate("AB123 CD456"), "/vehicles/0/plate", Fault::WrongForm),
         (plate("AB123 (CD456)"), "/vehicles/0/plate", Fault::WrongForm),
         (waybill("176-12345675, 176-12345686"), number, Fault::WrongForm),
+        (waybill("176-1234 5675 / 176-1234 5686"), number, Fault::WrongForm),
+        (json!({ "vessels": [{ "name": "IMO 9074729" }] }), "/vessels/0/name", Fault::WrongForm),
         (imo("9074728"), "/vessels/0/imo", Fault::CheckDigit),
         (imo("907472"), "/vessels/0/imo", Fault::WrongForm),
         (imo("0000000"), "/vessels/0/imo", Fault::WrongForm),
@@ -70,10 +73,16 @@ fn a_record_refuses_placeholders_lists_and_wrong_check_digits() {
 
 #[test]
 fn a_declaration_only_warns_and_matches_by_the_probable_value() {
+    let bill = |it| json!({ "transport_documents": [{ "kind": "bill-of-lading", "number": it }] });
     for (fields, value) in [
         (json!({ "vessels": [{ "imo": "9074720" }] }), "9074729"),
         (waybill("176-12345670"), "17612345675"),
         (waybill("HAWB 4711"), "HAWB4711"),
+        (waybill("020-11111111 / 176-12345675"), "17612345675"),
+        (bill("MAEU999999991/MAEU123456789"), "MAEU123456789"),
+        (bill("MAEU999999991 MAEU123456789"), "MAEU123456789"),
+        (json!({ "vessels": [{ "imo": "Ever Given (IMO 9811000)" }] }), "9811000"),
+        (json!({ "vessels": [{ "name": "IMO 9811000" }] }), "9811000"),
         (json!({ "vehicles": [{ "plate": "SBB5678 / SBA1234" }] }), "SBA1234"),
         (json!({ "vehicles": [{ "plate": "truck SBA 1234 trailer SBB 5678" }] }), "SBA1234"),
         (json!({ "vehicles": [{ "plate": "SBA1234", "country": "Uruguay" }] }), "SBA1234"),
@@ -98,6 +107,7 @@ fn a_country_mark_or_an_imo_number_in_the_text_gives_a_further_key() {
     for (document, expected) in [
         (plate("PY-HBT771"), "PYHBT771 HBT771/PY"),
         (plate("AAHK 482 py"), "AAHK482PY AAHK482/PY"),
+        (plate("HBT771 (AR)"), "HBT771/AR"),
         (plate("AB 123 CD"), "AB123CD"),
         (
             json!({ "vessels": [{ "name": "Ever Given (IMO 9811000)" }] }),

@@ -54,6 +54,8 @@ pub struct Suspects {
     /// Whether `keys` is only a possible reading of a list's entry. The absence of a match then
     /// says nothing about the entry.
     pub is_guess: bool,
+    /// The kind of conveyance that such an entry looks like, unless the entry can be a firm.
+    pub apparent_kind: Option<MatchKind>,
     /// The roles of the traders whose benefits the member withholds.
     pub withheld_roles: BTreeSet<String>,
     subheadings: BTreeSet<String>,
@@ -114,10 +116,12 @@ impl Suspects {
             Some((MatchKind::Consignment(scheme), value)) => consignment_keys(scheme, value),
             Some((kind, value)) => MatchKey::probable(kind, value),
         };
-        let is_guess = keys.is_empty() && tags.is_empty();
+        // A number such as a vessel's can also be a valid identifier of a firm.
+        let is_guess = keys.is_empty() && checked.verdict.is_none();
+        let apparent_kind = (is_guess && tags.is_empty()).then(|| MatchKind::recognize(text));
         if is_guess {
             let kinds = [MatchKind::Plate, MatchKind::Vessel, MatchKind::TransportDocument];
-            keys.extend(kinds.into_iter().filter_map(|kind| MatchKey::parse(kind, text).ok()));
+            keys.extend(kinds.into_iter().flat_map(|kind| MatchKey::probable(kind, text)));
             // A word without a digit is more probably the name of a firm than of a vessel.
             keys.retain(|it| it.value.contains(char::is_numeric));
         }
@@ -125,6 +129,7 @@ impl Suspects {
             firms: Vec::from_iter((!tags.is_empty()).then(|| (String::new(), tags))),
             keys,
             is_guess,
+            apparent_kind: apparent_kind.flatten(),
             ..Suspects::default()
         }
     }
@@ -150,6 +155,11 @@ impl FindingMatch {
     /// withholds the roles.
     pub fn found_roles(&self) -> impl Iterator<Item = String> {
         self.roles.iter().map(|(_, found)| found.clone()).filter(|it| !it.is_empty())
+    }
+
+    /// Whether the finding has a key that matches `key`.
+    pub fn has(&self, key: &MatchKey) -> bool {
+        self.finding.shipment.keys.iter().any(|it| it.matches(key))
     }
 
     /// Whether the match flags the consignment. Otherwise the finding is only *related*: the two
