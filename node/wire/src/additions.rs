@@ -83,7 +83,7 @@ pub struct Grant {
     pub share: Option<Share>,
     /// The fields that are withheld although `share` does not list them.
     pub also_withheld: Vec<String>,
-    /// The other agreements that share photos or new fields.
+    /// The other agreements that share further records or fields.
     pub supplemented_by: Vec<String>,
 }
 

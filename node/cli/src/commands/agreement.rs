@@ -488,7 +488,7 @@ async fn check(
         let mut agreement = agreement.unwrap_or_else(|| "-".into());
         if !extra_fields.supplemented_by.is_empty() {
             let ids = extra_fields.supplemented_by.join(", ");
-            agreement += &format!("; further fields under {ids}");
+            agreement += &format!("; further records or fields under {ids}");
         }
         table.row([records, verdict, agreement]);
     }

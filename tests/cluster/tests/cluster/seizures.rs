@@ -68,10 +68,13 @@ async fn document(network: &Network, node: u64, owner: &str, id: &str) -> Value 
 /// Has the supervisors of some members conclude an agreement on seizures of drugs. The first member
 /// proposes it.
 async fn conclude(network: &Network, id: &str, nodes: &[u64], options: &str) {
+    conclude_on_results(network, id, nodes, &format!(" --category narcotics{options}")).await;
+}
+
+async fn conclude_on_results(network: &Network, id: &str, nodes: &[u64], options: &str) {
     let parties =
         String::from_iter(nodes.iter().map(|it| format!(" --party {}", network.member(*it))));
-    let terms =
-        "--share control-result --category narcotics --purpose joint-operation --from 2026-01-01";
+    let terms = "--share control-result --purpose joint-operation --from 2026-01-01";
     let at = network.member(nodes[0]);
     printed(
         network,
@@ -96,6 +99,7 @@ async fn a_seizure_reaches_an_officer_is_answered_and_is_retracted() {
         .await;
     photos_travel_only_by_choice_and_are_erased(&network).await;
     crate::grounds::a_withholding_keeps_its_grounds_private(&network).await;
+    an_agreement_on_drugs_adds_its_fields_to_a_general_one(&network).await;
 }
 
 /// Returns the id of the seizure that is bound for Brazil.
@@ -271,6 +275,24 @@ async fn the_own_measure_is_named_without_the_agreement_and_without_the_content(
     let feed = get(network, BRAZIL, "feed?types=finding").await;
     let item = feed["items"].as_array().unwrap().iter().find(|it| it["id"] == cleared);
     assert_eq!(item.expect("a new consumer learns of the end")["revision"]["change"], "cleared");
+}
+
+async fn an_agreement_on_drugs_adds_its_fields_to_a_general_one(network: &Network) {
+    conclude(network, "annexed", &[URUGUAY, PERU], " --schema control-result/3").await;
+    conclude_on_results(network, "general", &[URUGUAY, PERU], "").await;
+    let grants = get(network, PERU, "grants?owner=uy-dna").await["grants"].take();
+    let grant = grants.as_array().unwrap().iter().find(|it| it["type"] == TYPE).unwrap();
+    assert_eq!(
+        [&grant["agreement"], &grant["supplemented_by"]],
+        [&json!("general"), &json!(["annexed"])]
+    );
+
+    let mut result = seizure("TRUCK-1", "804700200", "PE");
+    result["vehicles"] = json!([{ "plate": "SBA 1234" }]);
+    let id = filed(network, URUGUAY, &result).await;
+    assert_eq!(document(network, PERU, "uy-dna", &id).await["vehicles"], result["vehicles"]);
+    let path = format!("records/{TYPE}/{id}?member=uy-dna&purpose=joint-operation");
+    assert_eq!(get(network, PERU, &path).await["record"]["vehicles"], result["vehicles"]);
 }
 
 async fn photos_travel_only_by_choice_and_are_erased(network: &Network) {

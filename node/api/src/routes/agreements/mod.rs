@@ -22,7 +22,7 @@ use precinto_protocol::{
 };
 use precinto_records::{
     FILEABLE_TYPES,
-    sharing::{Combination, combine, includes_scope},
+    sharing::{Combination, combine, includes_scope, withheld_count},
 };
 use precinto_register::ALERT_PURPOSES;
 use precinto_wire::agreements::TermChange;
@@ -396,8 +396,8 @@ struct GrantAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     also_withheld: Vec<String>,
-    /// The other agreements that share photos or new fields that `agreement` withholds. If such an
-    /// agreement covers only some categories or chapters, `share` does not include its fields.
+    /// The other agreements that share further records or fields. If such an agreement covers only
+    /// some categories or chapters, `share` does not include its fields.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     supplemented_by: Vec<String>,
@@ -419,11 +419,17 @@ impl GrantAnswer {
         let grants = covering(agreements, request, now_ms);
         let effective = |it: &Grant<'_>| newest_share(it.share, annexes.clauses(&it.agreement.id));
         let shares = Vec::from_iter(grants.iter().map(effective));
-        let Some(Combination { position, .. }) = combine(shares.iter()) else { return answer };
-        let Grant { agreement, share } = grants[position];
-        let chosen = &shares[position];
+        // An agreement on a part of the records would say nothing about the rest.
+        let is_narrower = |share: &Share| {
+            shares.iter().any(|other| includes_scope(other, share) && !includes_scope(share, other))
+        };
+        let best =
+            grants.iter().zip(&shares).min_by_key(|(_, it)| (is_narrower(it), withheld_count(it)));
+        let Some((&Grant { agreement, share }, chosen)) = best else { return answer };
         let supplements = |other: &Share| {
-            combine([chosen, other].into_iter()).is_some_and(|it| !it.contributors.is_empty())
+            let adds_fields = |it: Combination<'_>| it.position > 0 || !it.contributors.is_empty();
+            !includes_scope(chosen, other)
+                || combine([chosen, other].into_iter()).is_some_and(adds_fields)
         };
         let supplementing = grants.iter().zip(&shares).filter(|(_, it)| supplements(it));
         answer.supplemented_by = supplementing.map(|(it, _)| it.agreement.id.clone()).collect();

@@ -55,16 +55,17 @@ impl<'a> Basis<'a> {
     }
 
     /// Selects the agreement that withholds the fewest fields: see [`SignedAgreements::combine`].
-    /// If `purpose` is set, considers only agreements with that purpose, and prefers those that
-    /// also share results without findings.
+    /// If `purpose` is set, considers only agreements with that purpose. Training prefers those
+    /// that also share results without findings, or a field's presence would reveal the outcome.
     pub(super) fn select(
         signed: &'a SignedAgreements,
         grants: &[Grant<'a>],
         purpose: Option<Purpose>,
     ) -> Option<Basis<'a>> {
         let candidates = grants.iter().copied().filter(|it| has_purpose(it, purpose));
+        let is_training = purpose == Some(Purpose::RiskModels);
         let unlimited =
-            candidates.clone().filter(|it| purpose.is_some() && it.share.categories.is_empty());
+            candidates.clone().filter(|it| is_training && it.share.categories.is_empty());
         signed.combine(unlimited).or_else(|| signed.combine(candidates)).map(Basis::from_grant)
     }
 
