@@ -44,7 +44,7 @@ mod template;
 mod zeros;
 
 pub use binding::{Binding, BoundField, CUT_OFF_COLUMN, INCOMPLETE_COLUMN};
-pub use draft::labels::{codes_named, country};
+pub use draft::labels::{codes_named, codes_with_word, country};
 pub use mapping::{Decision, Mapping, Rule, Source};
 pub use precinto_tabular::{Error, Remedy};
 pub use problem::{Notice, Place, RowError};

@@ -28,6 +28,7 @@ mod catalogue;
 mod edit;
 mod labels;
 mod matching;
+mod photo;
 mod preview;
 mod report;
 mod review;
@@ -39,7 +40,10 @@ pub use edit::{Drawn, EditError, MAX_ANNOTATIONS, annotate};
 pub use labels::{
     LabelTable, LabelTableName, LabelTables, Labelling, PublishedLabels, ScanLabels, ScanTable,
 };
-pub use preview::{MAX_FILE_BYTES, MAX_PIXELS, PreviewError, PreviewSize, WIDTHS, preview};
+pub use photo::{has_position, photo_format};
+pub use preview::{
+    MAX_FILE_BYTES, MAX_PIXELS, PreviewError, PreviewSize, WIDTHS, photo_preview, preview,
+};
 pub use report::{
     AnnotatorAgreement, LabelCount, LibraryCount, LibraryReport, PartnerImages, UnsharedImages,
     threats,

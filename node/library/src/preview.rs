@@ -5,13 +5,17 @@ use std::{io::Cursor, ops::RangeInclusive};
 use image::{
     DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits,
     codecs::png::{CompressionType, FilterType, PngEncoder},
+    metadata::Orientation,
 };
 
 /// Maximum file size for a preview, in bytes.
 pub const MAX_FILE_BYTES: u64 = 128 * 1024 * 1024;
 
-/// Maximum number of pixels in an image that gets a preview.
+/// Maximum number of pixels in a scan that gets a preview.
 pub const MAX_PIXELS: u64 = 64_000_000;
+
+/// The same limit for a photo. The sensors that are sold as 64 megapixels have slightly more.
+const MAX_PHOTO_PIXELS: u64 = 1 << 26;
 
 /// Maximum size of the decoded pixels, in bytes.
 const MAX_DECODED_BYTES: u64 = 256 * 1024 * 1024;
@@ -56,8 +60,8 @@ pub enum PreviewError {
     Decode(#[from] ImageError),
 }
 
-/// Returns a PNG preview. Any orientation tag is ignored, because annotations refer to the stored
-/// pixels.
+/// Returns a PNG preview of a scan. Any orientation tag is ignored, because annotations refer to
+/// the stored pixels.
 ///
 /// The highest value of the record's `bit_depth` becomes white. With `size.keeps_16_bits`, a
 /// 16-bit grey image keeps its values instead.
@@ -69,7 +73,7 @@ pub fn preview(
     size: PreviewSize,
     bit_depth: Option<u8>,
 ) -> Result<Vec<u8>, PreviewError> {
-    let mut image = decode(file)?;
+    let mut image = DynamicImage::from_decoder(decoder(file, MAX_PIXELS)?)?;
     match &mut image {
         DynamicImage::ImageLuma16(samples) if !size.keeps_16_bits => {
             stretch_to_16_bits(samples, 1, bit_depth)
@@ -81,6 +85,23 @@ pub fn preview(
         DynamicImage::ImageRgba16(samples) => stretch_to_16_bits(samples, 4, bit_depth),
         _ => {}
     }
+    encode(image, size)
+}
+
+/// Returns a PNG preview of a photo, which is turned upright as its orientation tag says.
+///
+/// # Errors
+/// As [`preview`].
+pub fn photo_preview(file: &[u8], size: PreviewSize) -> Result<Vec<u8>, PreviewError> {
+    let mut decoder = decoder(file, MAX_PHOTO_PIXELS)?;
+    // Viewers also show a photo whose metadata is damaged.
+    let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
+    let mut image = DynamicImage::from_decoder(decoder)?;
+    image.apply_orientation(orientation);
+    encode(image, size)
+}
+
+fn encode(mut image: DynamicImage, size: PreviewSize) -> Result<Vec<u8>, PreviewError> {
     let max_height = size.width.saturating_mul(MAX_HEIGHT_RATIO);
     while image.width() > size.width || image.height() > max_height {
         let [min_width, min_height] = [image.width(), image.height()].map(|it| it / MAX_REDUCTION);
@@ -102,7 +123,7 @@ pub fn preview(
     Ok(png)
 }
 
-fn decode(file: &[u8]) -> Result<DynamicImage, PreviewError> {
+fn decoder(file: &[u8], max_pixels: u64) -> Result<impl ImageDecoder, PreviewError> {
     let format = image::guess_format(file).ok();
     let format =
         format.filter(|it| [ImageFormat::Png, ImageFormat::Tiff, ImageFormat::Jpeg].contains(it));
@@ -115,12 +136,12 @@ fn decode(file: &[u8]) -> Result<DynamicImage, PreviewError> {
     reader.limits(limits);
     let decoder = reader.into_decoder()?;
     let (width, height) = decoder.dimensions();
-    if u64::from(width) * u64::from(height) > MAX_PIXELS
+    if u64::from(width) * u64::from(height) > max_pixels
         || decoder.total_bytes() > MAX_DECODED_BYTES
     {
         return Err(PreviewError::TooLarge);
     }
-    Ok(DynamicImage::from_decoder(decoder)?)
+    Ok(decoder)
 }
 
 /// Stretches samples from the detector's range to the full 16-bit range. Values outside the

@@ -6,7 +6,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use minicbor::{Decode, Encode};
-use precinto_import::tables::{Contents, Correlation};
+use precinto_import::tables::{Contents, Correlation, PlaceNames};
 use precinto_library::LabelTables;
 use precinto_protocol::{
     agreements::{CopyState, EraseCopies, Purpose, RecordRef, reading::Content},
@@ -43,13 +43,16 @@ pub trait RecordsPort: Send + Sync + 'static {
         documents: Vec<Submission>,
     ) -> PortFuture<'_, Vec<CheckResult>>;
 
-    /// Returns the warning of each valid document whose schema a partner has not accepted.
-    /// [`RecordsPort::check`] returns the same warnings.
-    fn sharing_warnings(
+    /// Returns the warnings of each valid document about its photos, and about partners that have
+    /// not accepted its schema. [`RecordsPort::check`] returns the same warnings.
+    fn filing_warnings(
         &self,
         record_type: RecordType,
         documents: Vec<String>,
-    ) -> PortFuture<'_, Vec<Option<precinto_records::Problem>>>;
+    ) -> PortFuture<'_, Vec<Vec<precinto_records::Problem>>>;
+
+    /// Returns the warnings about a file that was uploaded after the result that lists it.
+    fn upload_warnings(&self, file: Hash) -> PortFuture<'_, Vec<precinto_records::Problem>>;
 
     /// Stores and notarizes documents on behalf of an officer. Returns one result per document, in
     /// order. A changed document with a known reference becomes a new version. With `strict`,
@@ -194,6 +197,9 @@ pub trait RecordsPort: Send + Sync + 'static {
         reader: ReadContext,
         version: TableVersion,
     ) -> PortFuture<'_, Arc<Contents>>;
+
+    /// Returns the names in the table of places that is in force for the member, if there is one.
+    fn place_names(&self, reader: ReadContext) -> PortFuture<'_, Arc<PlaceNames>>;
 
     /// Returns a version of a correlation table, as a mapping from `editions[0]` to `editions[1]`.
     /// The conditions of [`RecordsPort::published_chunk`] apply.

@@ -161,6 +161,9 @@ pub struct ControlSummary {
     /// The seized quantities by goods and by method of concealment.
     #[schema(required = false)]
     pub seized_by_concealment: Vec<SeizedQuantity>,
+    /// The seized quantities by goods and by the month of the control.
+    #[schema(required = false)]
+    pub seized_by_month: Vec<SeizedQuantity>,
     /// Number of results that state a quantity, but omit or withhold the action taken, such as
     /// seizure or destruction. These quantities are not counted as seized.
     #[schema(required = false)]
@@ -200,6 +203,8 @@ pub struct SeizedQuantity {
     pub destination: Option<String>,
     /// In `seized_by_concealment`: the code of the list `concealment-methods`.
     pub concealment: Option<String>,
+    /// In `seized_by_month`: the month of the controls in local time, YYYY-MM.
+    pub month: Option<String>,
 }
 
 /// Counts of one member's controls in one month that were selected by the same model, or at random.

@@ -96,6 +96,10 @@ faults! {
     TableMissing = "table-missing";
     /// Only a warning: a partner's agreements do not accept the record's schema.
     SchemaNotAccepted = "schema-not-accepted";
+    /// Only a warning: a photo's file says where the photo was taken.
+    PhotoHasPosition = "photo-has-position";
+    /// Only a warning: a photo's file does not have the format that the record declares.
+    PhotoFormat = "photo-format";
 }
 
 /// The errors found so far, by JSON pointer.

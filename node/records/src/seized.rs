@@ -48,12 +48,16 @@ impl<'a> Seized<'a> {
     pub fn from_control_result(document: &'a Value) -> Option<Vec<Seized<'a>>> {
         let irregularities = document["irregularities"].as_array().into_iter().flatten();
         let quantities: Vec<_> = irregularities.filter_map(Seized::from_irregularity).collect();
-        let Some(measures) = document["measures"].as_array() else {
+        if !document["measures"].is_array() {
             return quantities.is_empty().then_some(quantities);
-        };
-        let is_seized =
-            measures.iter().any(|measure| SEIZING_MEASURES.iter().any(|code| measure == code));
-        Some(if is_seized { quantities } else { Vec::new() })
+        }
+        Some(if Seized::is_seizure(document) { quantities } else { Vec::new() })
+    }
+
+    /// Whether a control result says that goods were seized or destroyed.
+    pub fn is_seizure(document: &Value) -> bool {
+        let mut measures = document["measures"].as_array().into_iter().flatten();
+        measures.any(|measure| SEIZING_MEASURES.iter().any(|code| measure == code))
     }
 
     fn from_irregularity(irregularity: &'a Value) -> Option<Seized<'a>> {

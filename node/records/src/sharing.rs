@@ -140,6 +140,14 @@ pub fn withheld_count(share: &Share) -> usize {
     share.withheld.iter().filter(|it| !is_added_field(share.record_type, it)).count()
 }
 
+/// Returns the fields that an [`effective_share`] withholds, although a camera writes their values
+/// into the photos that it shares.
+pub fn shown_by_photos(share: &Share) -> Vec<&'static str> {
+    let shares_files = share.record_type == ControlResult && !share.withholds("/photos/0/sha256");
+    let fields = ["/place", "/office", "/controlled", "/author/pseudonym"].into_iter();
+    fields.filter(|it| shares_files && share.withholds(it)).collect()
+}
+
 /// Whether the share `wide` covers every chapter and category that `narrow` covers.
 pub fn includes_scope(wide: &Share, narrow: &Share) -> bool {
     fn includes<T: PartialEq>(wide: &[T], narrow: &[T]) -> bool {

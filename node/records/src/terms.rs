@@ -102,7 +102,8 @@ pub struct Terms {
     indexed: BTreeSet<String>,
     /// Operator terms, which the index also stores. A matching record needs only one of them.
     operators: BTreeSet<String>,
-    /// Words that are too short or too long to index. They are compared with the record itself.
+    /// Terms that are compared with the record itself, such as words that are too short or too long
+    /// to index.
     unindexed: BTreeSet<String>,
     /// Groups of alternative subqueries. A record must match one subquery of each group. Empty in
     /// the terms of a record.
@@ -123,6 +124,11 @@ impl Terms {
     /// Adds a normalized identifier of the consignment.
     pub fn add_identifier(&mut self, scheme: ConsignmentScheme, identifier: &str) {
         self.add(scheme.name(), identifier);
+    }
+
+    /// Adds that the consignment has an identifier of this scheme, such as any container.
+    pub fn add_scheme(&mut self, scheme: ConsignmentScheme) {
+        self.unindexed.insert(["scheme:", scheme.name()].concat());
     }
 
     /// Adds a value such as a plate, without its details such as the country.
@@ -381,6 +387,7 @@ impl Record {
         }
         for (scheme, identifier) in self.identifiers() {
             terms.add_identifier(scheme, &identifier);
+            terms.add_scheme(scheme);
         }
         conveyance_keys(self.value()).iter().for_each(|it| terms.add_key(it));
         for (scheme, identifier) in

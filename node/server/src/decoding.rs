@@ -7,14 +7,14 @@ use parking_lot::Mutex;
 use precinto_api::ImportJob;
 use precinto_decoder::{Child, Decoder, Entry, Failure, Job, Limits, Output};
 use precinto_import::tables::{self, Layout, List};
-use precinto_library::{PreviewSize, preview};
+use precinto_library::{PreviewSize, photo_preview, preview};
 use precinto_ports::{NodeError, codes};
 use precinto_protocol::tables::Publish;
 use serde::{Deserialize, Serialize};
 
 use crate::{
     evaluating::Evaluate,
-    table_cache::{ReadContents, ReadCorrelation, ReadExchangeRates},
+    table_cache::{ReadContents, ReadCorrelation, ReadExchangeRates, ReadPlaceNames},
 };
 
 /// If this is the first command-line argument, the binary must call [`serve`].
@@ -44,8 +44,17 @@ pub fn serve() -> ! {
         Entry::of::<ReadContents>(),
         Entry::of::<ReadCorrelation>(),
         Entry::of::<ReadExchangeRates>(),
+        Entry::of::<ReadPlaceNames>(),
         Entry::of::<Evaluate>(),
     ])
+}
+
+/// The kind of an image.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) enum Picture {
+    /// A scan, with the bit depth that its record states.
+    Scan(Option<u8>),
+    Photo,
 }
 
 /// The job that renders the PNG preview of an image.
@@ -54,7 +63,7 @@ struct Render {
     width: u32,
     /// Whether to keep the 16-bit values of a grey image.
     deep: bool,
-    bit_depth: Option<u8>,
+    picture: Picture,
 }
 
 impl Job for Render {
@@ -62,11 +71,11 @@ impl Job for Render {
     const LIMITS: Limits = Limits { memory_mib: 1536, cpu_seconds: 30, message_mib: 256 };
 
     fn run(self, file: &[u8], output: &mut Output) {
-        let png = preview(
-            file,
-            PreviewSize { width: self.width, keeps_16_bits: self.deep },
-            self.bit_depth,
-        );
+        let size = PreviewSize { width: self.width, keeps_16_bits: self.deep };
+        let png = match self.picture {
+            Picture::Scan(bit_depth) => preview(file, size, bit_depth),
+            Picture::Photo => photo_preview(file, size),
+        };
         // Send the error message (`None` on success), and then the image (empty on failure).
         output.send_message(&png.as_ref().err().map(ToString::to_string));
         output.send_bytes(&png.unwrap_or_default());
@@ -77,9 +86,9 @@ impl Job for Render {
 pub(crate) async fn render_preview(
     file: Vec<u8>,
     size: PreviewSize,
-    bit_depth: Option<u8>,
+    picture: Picture,
 ) -> Result<Vec<u8>, NodeError> {
-    let job = Render { width: size.width, deep: size.keeps_16_bits, bit_depth };
+    let job = Render { width: size.width, deep: size.keeps_16_bits, picture };
     let read =
         |child: &mut Child| Ok((child.read_message::<Option<String>>()?, child.read_bytes()?));
     match IMAGE_DECODER.run(job, file, read).await {

@@ -1,5 +1,5 @@
 //! The decoded contents of published tables, kept in memory for a short time: their rows, the
-//! mappings of codes between HS editions, and exchange rates.
+//! mappings of codes between HS editions, exchange rates, and the names of places.
 //!
 //! All channels share the caches, which do no access control: a caller must first check that it may
 //! read the file.
@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use precinto_decoder::{Child, Decoder, Failure, Job, Limits, Output};
 use precinto_import::{
     Error,
-    tables::{Contents, Correlation, ExchangeRates},
+    tables::{Contents, Correlation, ExchangeRates, PlaceNames},
 };
 use precinto_ports::{NodeError, codes};
 use precinto_protocol::hash::Hash;
@@ -36,6 +36,8 @@ pub(crate) static CONTENTS: Cache<ReadContents, Contents> = Cache::new();
 pub(crate) static CORRELATIONS: Cache<ReadCorrelation, Correlation> = Cache::new();
 
 pub(crate) static EXCHANGE_RATES: Cache<ReadExchangeRates, ExchangeRates> = Cache::new();
+
+pub(crate) static PLACE_NAMES: Cache<ReadPlaceNames, PlaceNames> = Cache::new();
 
 /// The arguments of [`Contents::read`].
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -81,6 +83,19 @@ impl Job for ReadExchangeRates {
 
     fn run(self, file: &[u8], output: &mut Output) {
         output.send_message(&ExchangeRates::read(file, &self.source).map_err(Refusal::from));
+    }
+}
+
+/// The job that reads the names in a table of places.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ReadPlaceNames(pub(crate) ReadContents);
+
+impl Job for ReadPlaceNames {
+    const LIMITS: Limits = ReadContents::LIMITS;
+
+    fn run(self, file: &[u8], output: &mut Output) {
+        let table = Contents::read(file, &self.0.name, &self.0.source);
+        output.send_message(&table.map(|it| PlaceNames::new(&it)).map_err(Refusal::from));
     }
 }
 

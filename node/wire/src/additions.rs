@@ -39,6 +39,8 @@ pub struct Agreement {
     pub among_all: Option<String>,
     /// Whether a purpose permits flags; absent unless the agreement shares control results.
     pub permits_flags: Option<bool>,
+    /// The withheld fields that the shared photos may show nevertheless.
+    pub shown_by_photos: Vec<String>,
     /// The digest of the annex, if the agreement has one.
     pub annex: Option<String>,
     /// The clauses of the annex that the node does not know.
@@ -85,6 +87,22 @@ pub struct Grant {
     pub also_withheld: Vec<String>,
     /// The other agreements that share further records or fields.
     pub supplemented_by: Vec<String>,
+}
+
+/// The status of a file's upload.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Upload {
+    /// The warnings about a photo whose control result is already filed.
+    pub warnings: Vec<Warning>,
+}
+
+/// A warning about a record.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Warning {
+    /// The explanation.
+    pub hint: String,
 }
 
 /// A page of the audit trail. The type parameter `Gap` stands for the API's `Gap` type.

@@ -23,6 +23,7 @@ use crate::{
         auth::Caller,
         read_audit::{FileRead, ReadAudit},
     },
+    answers::records::FaultAnswer,
     error::ApiError,
     http::extract::{ApiBytes, ApiPath, ApiQuery},
     state::AppState,
@@ -38,12 +39,17 @@ pub(crate) struct FileAnswer {
     chunks: u32,
     /// Whether the file is complete and matches its digest.
     complete: bool,
+    /// In the response to the last chunk of a photo whose control result is already filed: the
+    /// warnings that the filing would have returned.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    warnings: Vec<FaultAnswer>,
 }
 
 impl From<FileState> for FileAnswer {
     fn from(state: FileState) -> FileAnswer {
         let FileState { bytes, chunks, complete } = state;
-        FileAnswer { bytes, chunks, complete }
+        FileAnswer { bytes, chunks, complete, warnings: Vec::new() }
     }
 }
 
@@ -120,7 +126,12 @@ pub(crate) async fn add(
     check_uploader(&caller)?;
     let digest = parse_digest(&sha256)?;
     let state = records_port.add_chunk(digest, params.bytes, chunk, content.into()).await?;
-    Ok(Json(state.into()))
+    let mut answer = FileAnswer::from(state);
+    if answer.complete {
+        let warnings = records_port.upload_warnings(digest).await?;
+        answer.warnings.extend(warnings.into_iter().map(FaultAnswer::from));
+    }
+    Ok(Json(answer))
 }
 
 /// Selects the owner of a record.

@@ -18,10 +18,11 @@ use precinto_protocol::{
     records::{ConsignmentScheme, RecordId},
     transaction::TransactionId,
 };
-use precinto_records::{MatchKey, MatchKind, NOTARIZED_TYPES, RecordType, Terms};
+use precinto_records::{Facts, MatchKey, MatchKind, NOTARIZED_TYPES, RecordType, Seized, Terms};
 use precinto_register::Readings;
 use precinto_wire::{
-    authorizations::IdentifierAnswer, checks::FlawAnswer, withholdings::WithholdingAnswer,
+    authorizations::IdentifierAnswer, checks::FlawAnswer, results::ResultOutline,
+    withholdings::WithholdingAnswer,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -31,7 +32,7 @@ use super::{
     aeo::{expiry::correct_status_times, list::next_change_ms},
     common::calls::{query_aeo, query_contract},
     filters,
-    records::report_reads,
+    records::{report_reads, words},
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
@@ -56,6 +57,10 @@ pub(crate) struct SearchParams {
     q: String,
     /// Maximum number of results of each kind: up to 50, default 20.
     limit: Option<usize>,
+    /// Also return the control results that match the text as words, after the other records. The
+    /// words match as in the parameter `text` of a search for records.
+    #[serde(default)]
+    words: bool,
 }
 
 /// The results of a search.
@@ -139,6 +144,24 @@ struct RecordHit {
     replaces_held: Option<u32>,
     /// Terms of use of a partner's record; absent for this member's records.
     sharing: Option<Sharing>,
+    /// The findings of a control result. Absent if the result is withdrawn.
+    control: Option<ControlHit>,
+}
+
+/// The outcome of a control, as far as its owner shares it.
+#[serde_with::skip_serializing_none]
+#[derive(Serialize, ToSchema)]
+struct ControlHit {
+    /// `conforming`, `minor`, `discrepancy` or `not-verified`.
+    finding: &'static str,
+    /// The categories of the irregularities.
+    categories: Vec<&'static str>,
+    /// Whether the result says that goods were seized or destroyed.
+    seized: bool,
+    /// Time of the control, as RFC 3339.
+    controlled: Option<String>,
+    #[serde(flatten)]
+    outline: ResultOutline,
 }
 
 /// Searches operators, records, transactions, blocks and documents.
@@ -191,7 +214,7 @@ pub(crate) async fn search(
         unknown_identifiers: false,
     };
     let mut operators = search.operators().await?;
-    let mut records = search.records().await?;
+    let mut records = search.records(params.words).await?;
     let more = search.more || operators.len() > limit || records.len() > limit;
     operators.truncate(limit);
     records.truncate(limit);
@@ -283,8 +306,21 @@ impl OperatorHit {
 impl From<(RecordType, StoredRecord)> for RecordHit {
     fn from((record_type, stored): (RecordType, StoredRecord)) -> RecordHit {
         let document = stored.document.and_then(|it| serde_json::from_str::<Value>(&it).ok());
-        let reference = document.and_then(|it| Some(it["reference"].as_str()?.to_owned()));
+        let document = document.unwrap_or_default();
+        let text = |field: &str| document[field].as_str().map(str::to_owned);
+        let reference = text("reference");
+        let control = match &stored.version.facts {
+            Facts::Control(facts) if stored.version.withdrawn.is_none() => Some(ControlHit {
+                finding: facts.finding.name(),
+                categories: facts.categories.iter().map(|it| it.name()).collect(),
+                seized: Seized::is_seizure(&document),
+                controlled: text("controlled"),
+                outline: ResultOutline::from_document(&document),
+            }),
+            _ => None,
+        };
         RecordHit {
+            control,
             record_type: record_type.name(),
             member: stored.version.member,
             id: stored.version.id.to_string(),
@@ -363,7 +399,10 @@ impl Search<'_> {
     }
 
     /// Finds records by id, and control results and scans by reference and by identifier.
-    async fn records(&mut self) -> Result<Vec<(RecordType, StoredRecord)>, ApiError> {
+    async fn records(
+        &mut self,
+        by_words: bool,
+    ) -> Result<Vec<(RecordType, StoredRecord)>, ApiError> {
         let mut records = Vec::new();
         if let Ok(id) = self.text.to_ascii_lowercase().parse::<RecordId>() {
             for record_type in NOTARIZED_TYPES {
@@ -392,7 +431,30 @@ impl Search<'_> {
                 }
             }
         }
+        if by_words {
+            let results = self.results_by_words().await?;
+            records.extend(results.into_iter().map(|it| (RecordType::ControlResult, it)));
+        }
         Ok(distinct(records, |(_, it)| (it.version.member.clone(), it.version.id)))
+    }
+
+    async fn results_by_words(&mut self) -> Result<Vec<StoredRecord>, ApiError> {
+        let record_type = RecordType::ControlResult;
+        let is_digest = self.text.to_ascii_lowercase().parse::<Hash>().is_ok();
+        let has_words = self.text.contains(char::is_alphabetic) && !is_digest;
+        if !has_words || !self.state.member.can_serve(self.caller, record_type).await {
+            return Ok(Vec::new());
+        }
+        let mut terms = Terms::default();
+        // The search for an operator must not fail because the table of places is still in transit.
+        if words::add_text(self.state, self.caller, record_type, self.text, &mut terms)
+            .await
+            .is_err()
+        {
+            self.indexing = true;
+            return Ok(Vec::new());
+        }
+        self.find(record_type, terms).await
     }
 
     /// Returns the operator identifiers to search for in records of the given type.

@@ -5,7 +5,7 @@ pub(crate) mod search;
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use precinto_import::tables::{Contents, Correlation};
+use precinto_import::tables::{Contents, Correlation, PlaceNames};
 use precinto_library::{LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
 use precinto_ports::{
     AcceptedChange, AccessReport, AnalyticsPort, BoxFuture, ChangesQuery, CheckResult, Comparison,
@@ -142,13 +142,21 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(checked) })
     }
 
-    fn sharing_warnings(
+    fn filing_warnings(
         &self,
         _: RecordType,
         documents: Vec<String>,
-    ) -> PortFuture<'_, Vec<Option<precinto_records::Problem>>> {
-        // The fake's member has no agreements.
-        Box::pin(async move { Ok(vec![None; documents.len()]) })
+    ) -> PortFuture<'_, Vec<Vec<precinto_records::Problem>>> {
+        // The fake's member has no agreements, no photos and no table of places.
+        Box::pin(async move { Ok(vec![Vec::new(); documents.len()]) })
+    }
+
+    fn upload_warnings(&self, _: Hash) -> PortFuture<'_, Vec<precinto_records::Problem>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    fn place_names(&self, _: ReadContext) -> PortFuture<'_, Arc<PlaceNames>> {
+        Box::pin(async { Ok(Arc::default()) })
     }
 
     fn file(

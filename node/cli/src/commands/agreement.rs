@@ -358,6 +358,14 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
         row(&format!("party {}", party.member), party_status(party));
     }
     output::table(&table);
+    if !extra_fields.shown_by_photos.is_empty() {
+        output::notice(format_args!(
+            "warning: the agreement withholds {}, but the metadata of a shared photo may show the \
+             position, the time and the officer. This applies to photos from before release 0.7, \
+             and to photos that were not added in the explorer",
+            extra_fields.shown_by_photos.join(" ")
+        ));
+    }
     Ok(())
 }
 

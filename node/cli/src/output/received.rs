@@ -184,6 +184,8 @@ mod tests {
             ("ShareForm", json!(additions::Share::default())),
             ("GrantsAnswer", json!(additions::Grants::default())),
             ("GrantAnswer", json!(additions::Grant::default())),
+            ("FileAnswer", json!(additions::Upload::default())),
+            ("FaultAnswer", json!(additions::Warning::default())),
             ("AuditAnswer", json!(additions::AuditPage::<()>::default())),
             ("ListAnswer", json!(additions::Authorizations::default())),
             ("StandingAnswer", json!(additions::Authorization::default())),

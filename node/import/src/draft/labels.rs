@@ -1,7 +1,10 @@
 //! Translated labels of fields, codes and countries, in the explorer's languages.
 //! `scripts/labels.py` generates the data files.
 
-use std::{collections::BTreeMap, sync::LazyLock};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::LazyLock,
+};
 
 use precinto_tabular::fold;
 
@@ -19,6 +22,8 @@ pub(crate) struct Labels {
     pub codes: Vec<(&'static str, &'static str)>,
     /// Maps each label, normalized by `fold`, to the codes that have that label.
     by_name: BTreeMap<String, Vec<&'static str>>,
+    /// The same for each word of a label.
+    by_word: BTreeMap<String, BTreeSet<&'static str>>,
 }
 
 static LISTS: LazyLock<BTreeMap<&str, Labels>> = LazyLock::new(|| {
@@ -29,6 +34,9 @@ static LISTS: LazyLock<BTreeMap<&str, Labels>> = LazyLock::new(|| {
         let labels = lists.entry(list).or_default();
         labels.codes.push((code, english));
         for name in &cells[2..] {
+            for word in name.split(|it: char| !it.is_alphanumeric()) {
+                labels.by_word.entry(fold(word)).or_default().insert(code);
+            }
             let parts = ALTERNATIVE_SEPARATORS
                 .iter()
                 .fold((*name).to_owned(), |text, sign| text.replace(sign, "\t"));
@@ -105,4 +113,9 @@ pub fn country(text: &str) -> Option<&'static str> {
 /// English, Spanish, Portuguese or French.
 pub fn codes_named(list: &str, text: &str) -> &'static [&'static str] {
     Labels::named(list).map_or(&[], |it| it.codes_with_label(text))
+}
+
+/// Like [`codes_named`], but returns the codes that have this word anywhere in a label.
+pub fn codes_with_word(list: &str, word: &str) -> impl Iterator<Item = &'static str> + use<> {
+    Labels::named(list).and_then(|it| it.by_word.get(&fold(word))).into_iter().flatten().copied()
 }

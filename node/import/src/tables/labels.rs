@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use precinto_tabular::{Head, Row, fold};
 
 /// Accepted headings of the description column, normalized with [`fold`], in order of preference.
-const HEADINGS: [&str; 13] = [
+pub(super) const HEADINGS: [&str; 13] = [
     "description",
     "descripcion",
     "descricao",

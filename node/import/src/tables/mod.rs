@@ -18,6 +18,7 @@ mod labels;
 mod layout;
 mod list;
 mod loading;
+mod places;
 mod publishing;
 mod rates;
 
@@ -36,6 +37,7 @@ pub use layout::Layout;
 use layout::{is_skipped_bad_row, scan};
 pub use list::List;
 pub use loading::{LoadedCodes, load};
+pub use places::PlaceNames;
 use precinto_protocol::tables::TableKind;
 use precinto_tabular::{Cell, Error, Format, Head, Misread, Remedy, Row, RowKind, fold};
 pub use publishing::{Choices, Publication, prepare};

@@ -6,4 +6,5 @@ mod consensus;
 mod deciding;
 mod labels;
 mod order;
+mod photos;
 mod previews;

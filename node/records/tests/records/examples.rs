@@ -73,7 +73,12 @@ fn invalid_examples_report_exactly_the_expected_errors() {
     // A document with this error is too large to keep as an example.
     seen.insert(Fault::TooLarge);
     // These codes depend on what the node holds, not on the document.
-    seen.extend([Fault::TableMissing, Fault::SchemaNotAccepted]);
+    seen.extend([
+        Fault::TableMissing,
+        Fault::SchemaNotAccepted,
+        Fault::PhotoHasPosition,
+        Fault::PhotoFormat,
+    ]);
     let unseen: Vec<_> = Fault::ALL.iter().filter(|fault| !seen.contains(fault)).collect();
     assert!(unseen.is_empty(), "no example has {unseen:?}");
 }

@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use precinto_protocol::agreements::{Share, annex::Clause};
 use precinto_records::{
     FILEABLE_TYPES, RecordType, Schema,
-    sharing::{ADDED_FIELDS, Acceptance, Combination, combine, effective_share, includes_scope},
+    sharing::{
+        ADDED_FIELDS, Acceptance, Combination, combine, effective_share, includes_scope,
+        shown_by_photos,
+    },
 };
 use serde_json::Value;
 
@@ -134,5 +137,17 @@ fn a_scope_includes_only_narrower_lists_of_chapters() {
         (&[8], &[], false),
     ] {
         assert_eq!(includes_scope(&limited(wide), &limited(narrow)), expected);
+    }
+}
+
+#[test]
+fn shared_photos_may_show_the_withheld_place_and_officer() {
+    for (withheld, expected) in [
+        (&["/place", "/author", "/lines"][..], &["/place", "/author/pseudonym"][..]),
+        (&["/author/remarks"], &[]),
+        (&["/place", "/photos"], &[]),
+    ] {
+        let withheld = withheld.iter().copied().map(str::to_owned).collect();
+        assert_eq!(shown_by_photos(&Share { withheld, ..annexed(&[]) }), expected);
     }
 }

@@ -98,6 +98,7 @@ async fn a_seizure_reaches_an_officer_is_answered_and_is_retracted() {
     the_own_measure_is_named_without_the_agreement_and_without_the_content(&network, &cleared)
         .await;
     photos_travel_only_by_choice_and_are_erased(&network).await;
+    a_photo_warns_whether_it_arrives_before_or_after_its_result(&network).await;
     crate::grounds::a_withholding_keeps_its_grounds_private(&network).await;
     an_agreement_on_drugs_adds_its_fields_to_a_general_one(&network).await;
 }
@@ -125,6 +126,10 @@ async fn notices_come_in_the_order_of_their_concern(network: &Network) -> String
 }
 
 async fn search_by_route_and_names(network: &Network) {
+    let places = network.root().join("places.csv");
+    fs::write(&places, "code,name\nUYMVD,Montevidéu\nBRSSZ,Santos\n").unwrap();
+    let table = "--name places --kind codes --label 1 --from 2020-01-01";
+    printed(network, &format!("--at br-rfb table publish {} {table}", places.display()));
     for (search, count) in [
         ("--destination Brasil", 1),
         ("--departure PY --destination ES", 2),
@@ -134,10 +139,18 @@ async fn search_by_route_and_names(network: &Network) {
         ("--drug heroin", 0),
         ("cocaína España", 2),
         ("UYMVD", 3),
+        ("cocaína contêiner montevideu", 3),
+        ("Santos", 0),
     ] {
         let found = cli(network, &words(&format!("--at br-rfb record find {TYPE} {search}")));
         assert_eq!(found["records"].as_array().unwrap().len(), count, "{search}");
     }
+    assert_eq!(get(network, BRAZIL, "search?q=cocaina+Brasil").await["records"], json!([]));
+    let hits = get(network, BRAZIL, "search?q=cocaina+Brasil&words=true").await["records"].take();
+    let control = &hits[0]["control"];
+    let facts =
+        json!([hits[0]["reference"], hits[1], control["seized"], control["found"][0]["amount"]]);
+    assert_eq!(facts, json!(["ROUTE-1", null, true, "62.4"]));
     assert_fails(network, &["record", "find", TYPE, "--country", "Atlantis"], 1, &["ISO 3166-1"]);
     let trail = printed(network, "--at br-rfb --account auditor --json audit reads");
     assert!(trail.contains("cocaine") && !trail.contains("España"), "{trail}");
@@ -153,6 +166,8 @@ async fn search_by_route_and_names(network: &Network) {
     by_route.sort();
     assert_eq!(by_route, ["BR 62.4 KGM", "ES 124.8 KGM"]);
     assert_eq!(summary["seized_by_concealment"][0]["amount"], "187.2");
+    let by_month = json!({ "type": "drugs", "drug": "cocaine", "amount": "187.2", "unit": "KGM", "count": 3, "month": month });
+    assert_eq!(summary["seized_by_month"], json!([by_month]));
     let this_month = &Date::of_ms(now_ms()).to_string()[..7];
     let path = format!("records/control-result/summary?from={this_month}");
     let later = get(network, BRAZIL, &path).await;
@@ -316,6 +331,10 @@ async fn photos_travel_only_by_choice_and_are_erased(network: &Network) {
     assert_eq!(eventually("the photo", PATIENCE, async || photo(BRAZIL).await.ok()).await, PHOTO);
     assert_eq!(document(network, BRAZIL, "uy-dna", &id).await["seals"], "intact");
     is_refused(PERU).await;
+    assert_eq!(
+        get(network, BRAZIL, "agreements/photos").await["shown_by_photos"],
+        json!(["/office"])
+    );
     let successor = json!({ "parties": ["br-rfb", "uy-dna"], "terms": get(network, URUGUAY, "agreements/photos").await["terms"] });
     let compared =
         call(network, (URUGUAY, "supervisor"), "agreements/drugs/compare", successor).await;
@@ -345,4 +364,27 @@ async fn photos_travel_only_by_choice_and_are_erased(network: &Network) {
         [&notice["agreement"], &notice["partner"], &notice["change"]],
         ["photos", "uy-dna", "left"]
     );
+}
+
+async fn a_photo_warns_whether_it_arrives_before_or_after_its_result(network: &Network) {
+    let content = b"\0\0\0\x18ftypheic exif:GPSLatitude";
+    let path = network.root().join("bricks.jpg");
+    fs::write(&path, content).unwrap();
+    let mut result = seizure("PHOTO-2", "804700200", "ES");
+    result["photos"] = json!([{ "sha256": sha256(&[content]).to_hex(), "bytes": content.len(), "format": "jpeg" }]);
+    filed(network, URUGUAY, &result).await;
+    let attached = run(network, &["record", "attach", path.to_str().unwrap()]);
+    let warnings = String::from_utf8(attached.stderr).unwrap();
+    assert!(warnings.contains("format heic") && warnings.contains("the position"), "{warnings}");
+
+    result["reference"] = "PHOTO-3".into();
+    for (mode, pointer) in
+        [("check", "/results/0/comparison/warnings"), ("strict", "/results/0/warnings")]
+    {
+        let form = json!({ "records": [result], "mode": mode });
+        let answer = call(network, (URUGUAY, "inspector"), "records/control-result", form).await;
+        let warnings = answer.pointer(pointer).and_then(Value::as_array).expect(pointer);
+        let codes = Vec::from_iter(warnings.iter().map(|it| &it["code"]));
+        assert_eq!(codes, ["photo-format", "photo-has-position"]);
+    }
 }

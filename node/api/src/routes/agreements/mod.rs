@@ -22,7 +22,7 @@ use precinto_protocol::{
 };
 use precinto_records::{
     FILEABLE_TYPES,
-    sharing::{Combination, combine, includes_scope, withheld_count},
+    sharing::{Combination, combine, includes_scope, shown_by_photos, withheld_count},
 };
 use precinto_register::ALERT_PURPOSES;
 use precinto_wire::agreements::TermChange;
@@ -180,6 +180,11 @@ pub(crate) struct AgreementAnswer {
     /// other's findings. Absent unless the agreement shares control results.
     #[serde(skip_serializing_if = "Option::is_none")]
     permits_flags: Option<bool>,
+    /// The withheld fields whose values the metadata of the shared photos may show: the place, the
+    /// time and the officer. Only the explorer's form removes this metadata, since release 0.7.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false, example = json!(["/place"]))]
+    shown_by_photos: Vec<&'static str>,
     /// The differences from the agreement that this one replaces; absent if it replaces none.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes: Option<Vec<TermChange>>,
@@ -227,6 +232,10 @@ impl AgreementAnswer {
             unknown_clauses: annexes.unknown_clauses(&agreement.id),
             also_withheld: shares.iter().map(unlisted_fields).collect(),
             permits_flags: shares_results.then_some(permits_flags),
+            shown_by_photos: shares
+                .iter()
+                .flat_map(|it| shown_by_photos(&newest_share(it, annex)))
+                .collect(),
             changes: replaced.map(|old| {
                 changes((old, annexes.clauses(&old.id)), &parties, (&agreement.terms, annex))
             }),

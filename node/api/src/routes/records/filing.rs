@@ -107,9 +107,10 @@ pub(crate) struct FilingAnswer {
     /// All validation errors of the document.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
-    /// Warnings for a control result that names an unknown or retired model, and for a record whose
-    /// schema a partner has not accepted (`schema-not-accepted`). For the outcome `good`, the
-    /// warnings are in `comparison`.
+    /// Warnings for a control result that names an unknown or retired model, for a record whose
+    /// schema a partner has not accepted (`schema-not-accepted`), and for a photo that has a
+    /// position (`photo-has-position`) or another format than declared (`photo-format`). For the
+    /// outcome `good`, the warnings are in `comparison`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<FaultAnswer>,
     /// The error, if the document was refused for a reason other than its own validation errors.
@@ -282,9 +283,9 @@ pub(crate) async fn file(
         if annexed_fields(Schema::newest(record_type)).next().is_some() {
             let documents = texts.iter().map(|(_, text)| (*text).to_owned()).collect();
             // The records are filed by now, so a failure here must not fail the request.
-            let warnings = records_port.sharing_warnings(record_type, documents).await;
-            for ((index, _), warning) in texts.iter().zip(warnings.unwrap_or_default()) {
-                results[*index].warnings.extend(warning.map(Into::into));
+            let warnings = records_port.filing_warnings(record_type, documents).await;
+            for ((index, _), warnings) in texts.iter().zip(warnings.unwrap_or_default()) {
+                results[*index].warnings.extend(warnings.into_iter().map(Into::into));
             }
         }
         if record_type == RecordType::ControlResult {

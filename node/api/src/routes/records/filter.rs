@@ -6,9 +6,7 @@
 
 use precinto_import::{codes_named, country};
 use precinto_protocol::records::{Category, Finding, RecordId};
-use precinto_records::{
-    CodeList, CodedField, MatchKey, MatchKind, RecordType, Schema, Terms, sharing::annexed_fields,
-};
+use precinto_records::{CodeList, CodedField, MatchKind, RecordType, Terms};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -17,7 +15,7 @@ use crate::{
     error::{ApiError, Cause},
     routes::{
         common::fields::read_limit,
-        filters::{check_known, check_words, unknown_value_message},
+        filters::{check_known, unknown_value_message},
     },
 };
 
@@ -26,18 +24,11 @@ pub(super) const MAX_OUTLINES: u32 = 1000;
 
 /// The code lists whose entries can be searched by name. Each list is paired with the field that
 /// uses its codes.
-const NAMED_CODE_LISTS: [(&str, CodedField); 3] = [
+pub(super) const NAMED_CODE_LISTS: [(&str, CodedField); 3] = [
     ("transport-modes", CodedField::TransportMode),
     ("drug-types", CodedField::Drug),
     ("concealment-methods", CodedField::Concealment),
 ];
-
-/// Maximum number of words in the name of a code.
-const MAX_NAME_WORDS: usize = 8;
-
-/// Minimum length, in characters, of a phrase that is looked up as the name of a code. This keeps a
-/// preposition such as `on` from matching the name "On or in the body".
-const MIN_NAME_CHARS: usize = 3;
 
 /// The filters and the pagination of a search for records. All specified filters must match.
 #[derive(Default, Deserialize, IntoParams)]
@@ -88,8 +79,8 @@ pub(crate) struct FindParams {
     /// Id of the result that prompted the control.
     prompted_by: Option<String>,
     /// Words to search for in descriptions and remarks. In control results, the words also match
-    /// coded fields. Countries, modes of transport, irregularities, drugs and methods of
-    /// concealment match by name. Countries and places match by code.
+    /// coded fields. Countries, means of transport, irregularities, drugs, methods of concealment
+    /// and the places of the table `places` match by name. Countries and places also match by code.
     pub(super) text: Option<String>,
     /// Earliest time of the control or image, not of its recording: a date (UTC), an RFC 3339 time
     /// or Unix time in milliseconds.
@@ -225,13 +216,9 @@ impl FindParams {
         read_country("country", &self.country)
     }
 
-    /// Adds the search terms for `reference`, `place` and `text`. These values may identify a
-    /// person, so they stay out of the audit trail.
-    pub(super) fn add_texts(
-        &self,
-        record_type: RecordType,
-        terms: &mut Terms,
-    ) -> Result<(), ApiError> {
+    /// Adds the search terms for `reference` and `place`. These values may identify a person, so
+    /// they stay out of the audit trail.
+    pub(super) fn add_texts(&self, terms: &mut Terms) -> Result<(), ApiError> {
         if let Some(reference) = &self.reference {
             if reference.is_empty() {
                 return Err(ApiError::parameter("reference", "must not be empty"));
@@ -244,21 +231,6 @@ impl FindParams {
                 .ok_or_else(|| ApiError::parameter("place", rule))?;
             terms.add_coded_field(CodedField::Place, &code);
         }
-        let text = self.text.as_deref().unwrap_or_default();
-        check_words(text)?;
-        let add_words = |terms: &mut Terms| match record_type {
-            RecordType::ControlResult => add_words_and_names(text, terms),
-            _ => terms.add_words(text),
-        };
-        let has_conveyances = annexed_fields(Schema::newest(record_type)).next().is_some();
-        if !has_conveyances || !text.contains(char::is_numeric) {
-            add_words(terms);
-            return Ok(());
-        }
-        // The whole text may also be a number such as a plate, in any spelling.
-        let keys = MatchKind::PRIVATE.into_iter().filter_map(|it| MatchKey::parse(it, text).ok());
-        let queries = keys.map(|key| build_query(|it| it.add_key(&key)));
-        terms.require_any_of(queries.chain([build_query(add_words)]).collect());
         Ok(())
     }
 
@@ -357,73 +329,14 @@ fn read_code(name: &str, list: &str, text: &str) -> Result<String, ApiError> {
     }
 }
 
-fn read_place(text: &str) -> Option<String> {
+pub(super) fn read_place(text: &str) -> Option<String> {
     let is_code = text.len() == 5 && text.bytes().all(|it| it.is_ascii_alphanumeric());
     (is_code && text.bytes().take(2).all(|it| it.is_ascii_alphabetic()))
         .then(|| text.to_ascii_uppercase())
 }
 
-/// Adds the words of `text` as search terms. A phrase that is the name of a code, such as "Costa
-/// Rica", matches either as plain words or as that code. Longer phrases are tried first.
-fn add_words_and_names(text: &str, terms: &mut Terms) {
-    let words = Vec::from_iter(text.split_whitespace());
-    let mut remaining_words = &words[..];
-    while !remaining_words.is_empty() {
-        let phrase_lengths = (1..=remaining_words.len().min(MAX_NAME_WORDS)).rev();
-        let mut candidates = phrase_lengths
-            .map(|word_count| (word_count, code_queries(&remaining_words[..word_count].join(" "))));
-        let (word_count, mut queries) =
-            candidates.find(|(_, queries)| !queries.is_empty()).unwrap_or((1, Vec::new()));
-        let phrase = remaining_words[..word_count].join(" ");
-        if queries.is_empty() {
-            terms.add_words(&phrase);
-        } else {
-            queries.push(build_query(|it| it.add_words(&phrase)));
-            terms.require_any_of(queries);
-        }
-        remaining_words = &remaining_words[word_count..];
-    }
-}
-
-/// Returns a query for each code that a phrase can mean.
-fn code_queries(phrase: &str) -> Vec<Terms> {
-    let mut queries = Vec::new();
-    // A short word, such as `de` or `and`, counts as a country code only if it is written in
-    // capitals.
-    let is_capitals = !phrase.contains(char::is_lowercase);
-    if let Some(code) =
-        country(phrase).filter(|_| is_capitals || phrase.chars().count() > MIN_NAME_CHARS)
-    {
-        queries.extend(Terms::queries_for_route_through(code));
-        queries.push(build_query(|it| it.add_coded_field(CodedField::Origin, code)));
-    }
-    if let Some(code) = read_place(phrase).filter(|it| country(&it[..2]).is_some()) {
-        queries.push(build_query(|it| it.add_coded_field(CodedField::Place, &code)));
-    }
-    if phrase.chars().count() >= MIN_NAME_CHARS {
-        for (list, field) in NAMED_CODE_LISTS {
-            queries.extend(
-                codes_named(list, phrase)
-                    .iter()
-                    .map(|code| build_query(|it| it.add_coded_field(field, code))),
-            );
-        }
-        let irregularities = codes_named("irregularity-types", phrase).iter();
-        queries.extend(irregularities.map(|code| build_query(|it| it.add_irregularity(code))));
-    }
-    queries
-}
-
-fn build_query(add: impl FnOnce(&mut Terms)) -> Terms {
-    let mut terms = Terms::default();
-    add(&mut terms);
-    terms
-}
-
 #[cfg(test)]
 mod tests {
-    use precinto_records::Record;
-
     use super::*;
 
     #[test]
@@ -435,49 +348,5 @@ mod tests {
         let codes = ["hashish", "fentanilo", "LSD", "cocaine and crack", "aspirin"].map(read);
         let expected = ["cannabis-resin", "opioids", "hallucinogens", "cocaine", ""];
         assert_eq!(codes.map(Option::unwrap_or_default), expected);
-    }
-
-    #[test]
-    fn a_text_search_finds_a_plate_in_any_spelling_and_still_finds_words() {
-        let schema = Schema::newest(RecordType::ControlResult).hash();
-        let text =
-            r#"{"vehicles": [{"plate": "SBA1234"}], "lines": [{"description": "500 bags"}]}"#;
-        let record = Record::from_stored(schema, text).unwrap().terms();
-        for (text, is_found) in [("sba 1234", true), ("bags 500", true), ("SBA 1235", false)] {
-            let params = FindParams { text: Some(text.into()), ..FindParams::default() };
-            let query =
-                build_query(|it| assert!(params.add_texts(RecordType::ControlResult, it).is_ok()));
-            assert_eq!(query.matches(&record), is_found, "{text}");
-        }
-    }
-
-    #[test]
-    fn a_text_search_matches_coded_fields_by_name_in_every_language() {
-        let seizure = r#"{"place": "UYMVD", "transport_mode": "1", "route": {"departure": "PY", "via": ["CR"]},
-            "irregularities": [{"type": "drugs", "goods": "Pressed bricks", "drug": {"type": "cocaine"}, "concealment": "reefer-unit"}]}"#;
-        let record = Record::from_stored(Schema::newest(RecordType::ControlResult).hash(), seizure)
-            .unwrap()
-            .terms();
-        let finds = |text: &str| build_query(|it| add_words_and_names(text, it)).matches(&record);
-        for text in [
-            "cocaína",
-            "cocaine",
-            "Cocaïne",
-            "Paraguay",
-            "paraguai",
-            "PY",
-            "UYMVD",
-            "Costa Rica",
-            "marítimo",
-            "drogas",
-            "En el equipo de frío",
-            "groupe frigorifique",
-            "bricks cocaína Paraguay",
-        ] {
-            assert!(finds(text), "{text}");
-        }
-        for text in ["heroína", "Brasil", "py", "BRSSZ", "aéreo", "equipaje", "cocaína rice"] {
-            assert!(!finds(text), "{text}");
-        }
     }
 }

@@ -18,6 +18,7 @@ pub(super) mod proving;
 pub(super) mod search;
 mod subject_access;
 pub(super) mod summary;
+pub(super) mod words;
 
 use precinto_ports::{ReadContext, RecordsPort, StoredRecord, codes};
 use precinto_protocol::{

@@ -27,7 +27,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     check_reader,
     filter::{FindParams, MAX_OUTLINES},
-    read_id, read_type, report_reads, unknown_record,
+    read_id, read_type, report_reads, unknown_record, words,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
@@ -37,7 +37,7 @@ use crate::{
     proofs::{self, ProofParam},
     routes::{
         common::fields::FieldError,
-        filters::{check_member, check_range},
+        filters::{check_member, check_range, check_words},
         read_time,
         register::firms,
     },
@@ -140,7 +140,11 @@ pub(crate) async fn find(
     if let Some(country) = params.country()? {
         audit_params["country"] = country.into();
     }
-    params.add_texts(record_type, &mut terms)?;
+    params.add_texts(&mut terms)?;
+    if let Some(text) = &params.text {
+        check_words(text)?;
+        words::add_text(&state, &caller, record_type, text, &mut terms).await?;
+    }
     let operators = read_identifiers(params.identifier.as_deref(), &mut terms)?;
     let private_kind = params.identifier.as_deref().and_then(MatchKind::split_private);
     let private_kind = private_kind.map(|(kind, _)| kind);

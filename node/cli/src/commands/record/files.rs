@@ -68,7 +68,12 @@ pub(crate) async fn upload(
     file.seek(SeekFrom::Start(u64::from(upload_state.chunks) * CHUNK_BYTES as u64))?;
     while !upload_state.complete {
         let chunk = next_chunk(file)?;
-        upload_state = client.add_chunk(&digest, bytes, upload_state.chunks, chunk).await?;
+        let response =
+            client.add_chunk(&digest, bytes, upload_state.chunks, chunk).keep_json().await?;
+        for warning in response.decode::<additions::Upload>()?.warnings {
+            output::notice(format_args!("warning: {}", warning.hint));
+        }
+        upload_state = response.value;
         progress.add(1);
     }
     Ok(digest)

@@ -7,12 +7,15 @@ use precinto_exchange::CHUNK_BYTES;
 use precinto_library::{MAX_FILE_BYTES, PreviewError, PreviewSize};
 use precinto_ports::{NodeError, codes};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::RecordId};
-use precinto_records::RecordType::ReferenceData;
+use precinto_records::RecordType::{ControlResult, ReferenceData};
 use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
 use super::Library;
-use crate::node::{owner, services::exchange::vault_error};
+use crate::{
+    decoding::{Picture, render_preview},
+    node::{owner, services::exchange::vault_error},
+};
 
 /// Maximum number of concurrent renders. Each takes a core, and memory for the file and its pixels.
 pub(super) const MAX_RENDERS: usize = 2;
@@ -181,7 +184,11 @@ impl Library {
         for index in 0..chunk_count {
             content.extend(self.exchange.read_or_fetch_chunk(record.clone(), file, index).await?);
         }
-        crate::decoding::render_preview(content, size, self.bit_depth(record, file).await?).await
+        let picture = match record.record_type {
+            ControlResult => Picture::Photo,
+            _ => Picture::Scan(self.bit_depth(record, file).await?),
+        };
+        render_preview(content, size, picture).await
     }
 
     /// Returns the bit depth that a record states for a file; `None` if an agreement withholds the

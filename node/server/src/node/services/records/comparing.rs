@@ -8,7 +8,7 @@ use precinto_ports::{
     CheckResult, Comparison, FilingError, NodeError, RecordVerdict, Submission, codes,
 };
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
-use precinto_records::{Change, Facts, Record, RecordType};
+use precinto_records::{Change, Facts, Problem, Record, RecordType};
 use serde_json::Value;
 
 use self::named_models::NamedModels;
@@ -56,9 +56,31 @@ impl Inner {
                 let mut warnings = record.warnings();
                 warnings.extend(named_models.warning(&self.exchange, (&ledger, keys), &record)?);
                 warnings.extend(super::unaccepted::warning(&signed, &member, &record));
+                warnings.extend(self.photo_warnings(record.value(), None)?);
                 Ok(Comparison { warnings, ..comparison })
             };
         Ok(documents.iter().zip(self.validate(schema, documents)).map(check).collect())
+    }
+
+    /// Returns the warnings about partners and photos for each document that has just been filed.
+    pub(super) fn filing_warnings(
+        &self,
+        record_type: RecordType,
+        documents: &[String],
+    ) -> Result<Vec<Vec<Problem>>, NodeError> {
+        let add_photos = |(text, warning): (&String, Option<Problem>)| {
+            let mut warnings = Vec::from_iter(warning);
+            if ["photos", "\\u"].iter().any(|it| text.contains(it)) {
+                let document = serde_json::from_str(text).unwrap_or_default();
+                warnings.extend(self.photo_warnings(&document, None)?);
+            }
+            Ok(warnings)
+        };
+        documents
+            .iter()
+            .zip(self.sharing_warnings(record_type, documents)?)
+            .map(add_photos)
+            .collect()
     }
 
     /// Looks up the record that a document's reference identifies. Also returns its newest version,

@@ -29,6 +29,7 @@ mod filing;
 mod finding;
 mod mentions;
 mod opening;
+mod photos;
 mod published_files;
 mod publishing;
 mod recipients;
@@ -43,7 +44,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use precinto_exchange::VaultError;
-use precinto_import::tables::{Contents, Correlation};
+use precinto_import::tables::{Contents, Correlation, PlaceNames};
 use precinto_library::LabelTables;
 use precinto_member::accounts::Accounts;
 use precinto_ports::{
@@ -198,12 +199,16 @@ impl RecordsPort for RecordService {
         })
     }
 
-    fn sharing_warnings(
+    fn filing_warnings(
         &self,
         record_type: RecordType,
         documents: Vec<String>,
-    ) -> PortFuture<'_, Vec<Option<Problem>>> {
-        Box::pin(self.blocking(move |inner| inner.sharing_warnings(record_type, &documents)))
+    ) -> PortFuture<'_, Vec<Vec<Problem>>> {
+        Box::pin(self.blocking(move |inner| inner.filing_warnings(record_type, &documents)))
+    }
+
+    fn upload_warnings(&self, file: Hash) -> PortFuture<'_, Vec<Problem>> {
+        Box::pin(self.blocking(move |inner| inner.upload_warnings(file)))
     }
 
     fn label_tables(&self) -> BoxFuture<'_, Arc<LabelTables>> {
@@ -395,6 +400,10 @@ impl RecordsPort for RecordService {
         let job =
             ReadContents { name: version.name.clone(), source: version.edition.source.clone() };
         Box::pin(async move { self.decode_table(reader, &version, &CONTENTS, job).await })
+    }
+
+    fn place_names(&self, reader: ReadContext) -> PortFuture<'_, Arc<PlaceNames>> {
+        Box::pin(self.read_place_names(reader))
     }
 
     fn correlation(

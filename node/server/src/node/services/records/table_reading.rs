@@ -4,18 +4,46 @@ use std::sync::Arc;
 
 use precinto_decoder::Job;
 use precinto_exchange::CHUNK_BYTES;
+use precinto_import::tables::PlaceNames;
 use precinto_ports::{NodeError, ReadContext, RecordsPort, codes};
-use precinto_protocol::tables::TableVersion;
+use precinto_protocol::{aeo::Date, tables::TableVersion};
 use serde::de::DeserializeOwned;
 
 use super::{RecordService, internal, tables};
-use crate::table_cache::Cache;
+use crate::{
+    node::health::clock::wall_clock_ms,
+    table_cache::{Cache, PLACE_NAMES, ReadContents, ReadPlaceNames},
+};
 
 /// Maximum size of a file that is decoded. The tables against which records are validated have the
 /// same limit.
 const MAX_FILE_BYTES: u64 = 64 << 20;
 
 impl RecordService {
+    /// Returns the names in the member's table of places. An unreadable table has no names.
+    pub(super) async fn read_place_names(
+        &self,
+        reader: ReadContext,
+    ) -> Result<Arc<PlaceNames>, NodeError> {
+        let versions = self.blocking(|it| {
+            tables::applicable_versions(&it.ledger()?, &it.exchange.member, "places")
+        });
+        let today = Date::of_ms(wall_clock_ms());
+        let in_force = versions.await?.into_iter().find(|it| it.edition.effective <= today);
+        let Some(version) = in_force else { return Ok(Arc::default()) };
+        let table =
+            ReadContents { name: version.name.clone(), source: version.edition.source.clone() };
+        match self.decode_table(reader, &version, &PLACE_NAMES, ReadPlaceNames(table)).await {
+            // Another attempt, or another node, may find the names.
+            Err(error) if error.retryable || error.code == codes::FILE_NOT_HERE => Err(error),
+            Err(error) => {
+                tracing::warn!(%error, "failed to read the names in the table of places");
+                Ok(Arc::default())
+            }
+            names => names,
+        }
+    }
+
     /// Runs a decoding job on a version's file, or returns the cached result. Every call checks and
     /// reports the access.
     pub(super) async fn decode_table<J, T>(

@@ -385,10 +385,7 @@ fn sources(ledger: &LedgerState, member: &str) -> Result<Vec<Source>, NodeError>
     let mut sources: Vec<Source> = Vec::new();
     for name in Tables::PUBLISHED {
         let Some(code_kind) = tables::List::of(TableKind::Codes, name) else { continue };
-        let own_versions = versions(ledger, member, name)?;
-        let versions =
-            if own_versions.is_empty() { versions(ledger, COMMON, name)? } else { own_versions };
-        for version in versions {
+        for version in applicable_versions(ledger, member, name)? {
             let edition = &version.edition;
             let list = match name {
                 "hs" => List::Edition(edition.label.clone(), edition.effective),
@@ -433,6 +430,16 @@ pub(in crate::node) fn taxonomies(
         }
     }
     Ok(taxonomy_versions)
+}
+
+/// Returns the [`versions`] of the member's own table, or else of the common table.
+pub(super) fn applicable_versions(
+    ledger: &LedgerState,
+    member: &str,
+    name: &str,
+) -> Result<Vec<TableVersion>, NodeError> {
+    let own_versions = versions(ledger, member, name)?;
+    if own_versions.is_empty() { versions(ledger, COMMON, name) } else { Ok(own_versions) }
 }
 
 /// Returns the versions of a table that validation uses, with the latest effective date first.

@@ -33,6 +33,7 @@ pub(in crate::node) enum Key {
     /// The goods, with the countries of dispatch and destination.
     Route(Goods, Code, Code),
     Concealment(Goods, Code),
+    Month(Goods, Month),
     /// The results that do not say whether their quantities were seized.
     Unknown,
 }
@@ -82,7 +83,8 @@ impl Projection for Seizures {
         for seizure in seizures {
             let goods = [Some(seizure.irregularity), seizure.drug, Some(seizure.unit)].map(code);
             let route = Key::Route(goods.clone(), country("departure"), country("destination"));
-            for key in [route, Key::Concealment(goods, code(seizure.concealment))] {
+            let month = Key::Month(goods.clone(), facts.month);
+            for key in [route, month, Key::Concealment(goods, code(seizure.concealment))] {
                 *amounts.entry(key).or_default() += seizure.amount.0;
             }
         }
@@ -143,6 +145,10 @@ impl Seizures {
                     summary
                         .seized_by_concealment
                         .push(SeizedQuantity { concealment: text(method), ..base_row(goods) });
+                }
+                Key::Month(goods, month) => {
+                    let row = SeizedQuantity { month: Some(month.to_string()), ..base_row(goods) };
+                    summary.seized_by_month.push(row);
                 }
                 Key::Unknown => summary.seized_unknown = count,
             }
