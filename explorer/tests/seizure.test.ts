@@ -21,10 +21,11 @@ function containerNumber(error = 0): string {
 }
 const container = containerNumber();
 
+/** A file with a text after its image. */
 const PHOTO = {
   name: "bricks.png",
   mimeType: "image/png",
-  buffer: readFileSync("../docs/guides/images/share-records.png"),
+  buffer: Buffer.concat([readFileSync("../docs/guides/images/share-records.png"), Buffer.from("Inspector Ana")]),
 };
 
 const seizure = {
@@ -139,6 +140,11 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     await inspect(brazil, "today-seizure");
     await brazil.goto(`/controls?text=${exporter}`);
     await brazil.getByRole("link", { name: `Search firms and identifiers for “${exporter}”` }).waitFor();
+    for (const q of [container, "cocaína contêiner Suriname"]) {
+      await brazil.goto(`/search?q=${q}`);
+      await see(brazil.getByRole("row", { name: reference }), /Seizure\s+Cocaine or crack, 62.4 kg/);
+    }
+    await inspect(brazil, "search-seizure");
     await brazil.goto("/controls?departure=SR");
     await press(brazil, /^Filters/);
     await brazil.getByLabel("Drug", { exact: true }).selectOption("cocaine");
@@ -261,7 +267,10 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     for (const [label, code] of Object.entries({ ...choices, Type: "tobacco", Severity: "major" }))
       await brazil.getByLabel(label, { exact: true }).selectOption(code);
     await brazil.getByLabel("Place").fill("BRSSZ");
+    await brazil.getByLabel("Add photos").setInputFiles({ ...PHOTO, buffer: Buffer.from("\0\0\0\x18ftypheic") });
+    await see(brazil, "is in the format HEIC");
     await brazil.getByLabel("Add photos").setInputFiles(PHOTO);
+    await see(brazil, "the stored file differs from the original");
     await brazil.getByLabel("Caption of photo 1").fill(MARKUP);
     await press(brazil, "File the result");
     await brazil.waitForURL("**/controls/br-rfb/*");
@@ -275,6 +284,9 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     const photo = uruguay.getByRole("img", { name: MARKUP });
     await photo.scrollIntoViewIfNeeded();
     await photo.evaluate((it: HTMLImageElement) => it.decode());
+    const address = await uruguay.getByRole("link", { name: /^Download: / }).getAttribute("href");
+    const stored = await (await uruguay.request.get(String(address))).body();
+    assert.deepEqual([stored.includes("IEND"), stored.includes("Inspector Ana")], [true, false]);
     await inspect(uruguay, "control-answer");
 
     const peru = await open("pe-sunat", "officer", path);

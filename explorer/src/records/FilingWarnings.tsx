@@ -10,14 +10,16 @@ import { isSchemaWarning, SchemaWarning } from "./SchemaWarning";
 type Warning = Schemas["FaultAnswer"];
 
 const isAboutModel = (warning: Warning): boolean => warning.pointer === "/selection/model";
+const isAboutPhoto = (warning: Warning): boolean => warning.pointer.startsWith("/photos/");
+const isAboutUnit = (it: Warning): boolean => !isAboutModel(it) && !isAboutPhoto(it) && !isSchemaWarning(it);
 const distinctHints = (warnings: Warning[]): string[] => [...new Set(warnings.map((it) => it.hint))];
 
 /**
  * Shows each distinct warning once. The warnings about models share an explanation, as do those about partners.
- * `label` introduces each of the others, which concern units.
+ * `label` introduces each of the others, which concern photos and units.
  */
 export function FilingWarnings({ warnings, label }: { warnings: Warning[]; label?: string }): ReactElement {
-  const t = useText("records");
+  const t = useText("records", "resultFields", "rowErrors");
   const modelHints = distinctHints(warnings.filter(isAboutModel));
   return (
     <>
@@ -30,7 +32,15 @@ export function FilingWarnings({ warnings, label }: { warnings: Warning[]; label
           ))}
         </Note>
       )}
-      {distinctHints(warnings.filter((it) => !isAboutModel(it) && !isSchemaWarning(it))).map((hint) => (
+      {warnings.filter(isAboutPhoto).map(({ pointer, code, hint }) => (
+        <Note key={pointer + hint} tone="suspended">
+          <p>
+            {label} <b>{t("entry.photos", { n: Number(pointer.split("/")[2]) + 1 })}.</b> {t.first(code)}
+          </p>
+          <NodeDetail text={hint} />
+        </Note>
+      ))}
+      {distinctHints(warnings.filter(isAboutUnit)).map((hint) => (
         <Note key={hint} tone="suspended">
           <p>
             {label} {t("unitWarning")}

@@ -18,8 +18,8 @@ export const factsOf = (result: Result): Facts => result.public.facts as Facts;
 export const pathOf = ({ member, id }: Id): string => `/controls/${member}/${id}`;
 
 const TONES: Record<string, Tone> = { conforming: "valid", minor: "suspended", discrepancy: "ended" };
-export const toneOf = (result: Result): Tone =>
-  (result.withdrawn ? undefined : TONES[factsOf(result).finding]) ?? "neutral";
+export const toneOfFinding = (finding: string): Tone => TONES[finding] ?? "neutral";
+export const toneOf = (result: Result): Tone => (result.withdrawn ? "neutral" : toneOfFinding(factsOf(result).finding));
 
 const POLL_MS = 2_000;
 const MAX_POLLS = 10;

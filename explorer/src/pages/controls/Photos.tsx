@@ -6,9 +6,10 @@ import { digestOf, upload } from "../../api/files";
 import { SchemaField, useEditor } from "../../records/inputs";
 import inputCss from "../../records/inputs.module.css";
 import { type Json, type JsonObject, listAt, textAt } from "../../records/json";
+import { formatOf, withoutMetadata } from "../../records/photos/metadata";
 import { type } from "../../records/results";
 import { useText } from "../../text";
-import { ErrorNote } from "../../ui/feedback";
+import { ErrorNote, Note } from "../../ui/feedback";
 import { Button, Field } from "../../ui/fields";
 import { FileDrop } from "../../ui/FileDrop";
 import { Section } from "../../ui/layout";
@@ -19,8 +20,6 @@ const MAX_PHOTOS = 20;
 const MAX_MIB = 32;
 
 const PREVIEW_WIDTH = "640";
-/** Maps a file's first two bytes to its image format. */
-const FORMATS: Record<number, string> = { 0xffd8: "jpeg", 0x8950: "png" };
 
 interface RecordId {
   id: string;
@@ -60,11 +59,9 @@ function Photo({ photo, number, id, member }: RecordId & { photo: Json; number: 
       )}
       <figcaption>
         {name}{" "}
-        {!hasFailed && (
-          <a href={photoUrl({})} download={fileName} aria-label={`${t("download")}: ${name}`}>
-            {t("download")}
-          </a>
-        )}
+        <a href={photoUrl({})} download={fileName} aria-label={`${t("download")}: ${name}`}>
+          {t("download")}
+        </a>
       </figcaption>
     </figure>
   );
@@ -77,24 +74,39 @@ export function PhotoFields(): ReactElement {
   const latestEditor = useRef(editor);
   useEffect(() => void (latestEditor.current = editor));
   const photos = listAt(editor.document, "/photos");
+  /** The digests of the added photos that had metadata. */
+  const [cleaned, setCleaned] = useState<string[]>([]);
   async function uploadPhoto(file: File): Promise<JsonObject> {
-    const format = file.size >= 2 && FORMATS[new DataView(await file.slice(0, 2).arrayBuffer()).getUint16(0)];
-    if (!format || file.size > MAX_MIB << 20) throw new Error(t("notPhoto", { name: file.name, size: MAX_MIB }));
-    const sha256 = await digestOf(file, new AbortController().signal, () => undefined);
-    await upload(file, sha256, () => undefined);
-    return { sha256, bytes: file.size, format };
+    const { name } = file;
+    if (file.size > MAX_MIB << 20) throw new Error(t("notPhoto", { name, size: MAX_MIB }));
+    const original = new Uint8Array(await file.arrayBuffer());
+    const format = formatOf(original);
+    if (!format) throw new Error(t("notPhoto", { name, size: MAX_MIB }));
+    if (format !== "jpeg" && format !== "png")
+      throw new Error(t("otherPhotoFormat", { name, format: format.toUpperCase() }));
+    const content = withoutMetadata(original, format);
+    if (!content) throw new Error(t("damagedPhoto", { name }));
+    const stored = new Blob([content]);
+    const sha256 = await digestOf(stored, new AbortController().signal, () => undefined);
+    await upload(stored, sha256, () => undefined);
+    if (content.length !== original.length || content.some((it, index) => it !== original[index]))
+      setCleaned((digests) => [...digests, sha256]);
+    return { sha256, bytes: stored.size, format };
+  }
+  function addPhotos(added: Json[]): void {
+    const allPhotos = [...listAt(latestEditor.current.document, "/photos"), ...added];
+    const digests = allPhotos.map((it) => textAt(it, "/sha256"));
+    latestEditor.current.change(
+      "/photos",
+      allPhotos.filter((it, index) => digests.indexOf(textAt(it, "/sha256")) === index),
+    );
   }
   const { mutate, isPending, error } = useMutation({
     async mutationFn(files: File[]) {
       if (photos.length + files.length > MAX_PHOTOS) throw new Error(t("tooManyPhotos", { count: MAX_PHOTOS }));
       const uploadedPhotos: Json[] = [];
       for (const file of files) uploadedPhotos.push(await uploadPhoto(file));
-      const allPhotos = [...listAt(latestEditor.current.document, "/photos"), ...uploadedPhotos];
-      const digests = allPhotos.map((it) => textAt(it, "/sha256"));
-      latestEditor.current.change(
-        "/photos",
-        allPhotos.filter((it, index) => digests.indexOf(textAt(it, "/sha256")) === index),
-      );
+      addPhotos(uploadedPhotos);
     },
   });
   return (
@@ -121,6 +133,9 @@ export function PhotoFields(): ReactElement {
           </FileDrop>
         )}
       </Field>
+      <div role="status">
+        {photos.some((it) => cleaned.includes(textAt(it, "/sha256"))) && <Note>{t("photosCleaned")}</Note>}
+      </div>
       {error && <ErrorNote error={error} />}
     </div>
   );

@@ -16,8 +16,9 @@ import { Issuer, Member, Status } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
+import { ControlHits } from "./ControlHits";
 
-const search = (q: string) => ok(api.GET("/v1/search", { params: { query: { q } } }));
+const search = (q: string) => ok(api.GET("/v1/search", { params: { query: { q, words: true } } }));
 type SearchResults = Awaited<ReturnType<typeof search>>;
 
 export default function Search(): ReactElement {
@@ -54,28 +55,32 @@ function Results({ results, q }: { results: SearchResults; q: string }): ReactEl
   const session = useSession();
   const controlsText = useText("controls");
   const flawText = useFlawText();
+  const controlHits = results.records.filter((it) => it.control);
+  const isEmpty = (others: unknown[]): boolean => controlHits.length + others.length === 0;
   // `replaces_held` is set if the owner has corrected a record, but this node holds only an earlier version.
   const otherResults: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
-    ...results.records.map(({ type, member, id, reference, state, withdrawn, replaces_held }) => ({
-      kind: type,
-      member,
-      text: reference ?? id,
-      href: recordPath(session, { type, member, id }),
-      mark:
-        replaces_held && !withdrawn ? (
-          <Corrected />
-        ) : state === "current" ? undefined : (
-          <State copy={{ state, withdrawn }} />
-        ),
-    })),
+    ...results.records
+      .filter((it) => !it.control)
+      .map(({ type, member, id, reference, state, withdrawn, replaces_held }) => ({
+        kind: type,
+        member,
+        text: reference ?? id,
+        href: recordPath(session, { type, member, id }),
+        mark:
+          replaces_held && !withdrawn ? (
+            <Corrected />
+          ) : state === "current" ? undefined : (
+            <State copy={{ state, withdrawn }} />
+          ),
+      })),
     ...results.documents.map((text) => ({ kind: "document", text, href: `/documents/${text}` })),
     ...results.transactions.map((text) => ({ kind: "transaction", text, href: `/ledger/transactions/${text}` })),
     ...results.blocks.map((height) => ({ kind: "block", text: String(height), href: `/ledger/blocks/${height}` })),
   ];
   return (
     <>
-      {results.flaw && otherResults.length === 0 && <Note tone="suspended">{flawText(results.flaw)}</Note>}
-      {results.operators.length + otherResults.length === 0 && !results.indexing && (
+      {results.flaw && isEmpty(otherResults) && <Note tone="suspended">{flawText(results.flaw)}</Note>}
+      {isEmpty([...results.operators, ...otherResults]) && !results.indexing && !results.more && (
         <Empty>
           {t(results.similar.length > 0 ? "onlySimilar" : "nothing")} {t("noProof")}
         </Empty>
@@ -85,6 +90,7 @@ function Results({ results, q }: { results: SearchResults; q: string }): ReactEl
           <Operators label={operatorsText("authorizations")} rows={results.operators} />
         </Section>
       )}
+      {controlHits.length > 0 && <ControlHits hits={controlHits} />}
       {results.similar.length > 0 && (
         <Section title={t("similar")}>
           <Operators label={t("similarOperators")} rows={results.similar} />
@@ -116,7 +122,7 @@ function Results({ results, q }: { results: SearchResults; q: string }): ReactEl
       {results.indexing && <Note tone="suspended">{t("indexing")}</Note>}
       {results.unknown_identifiers && <Note tone="suspended">{controlsText("unknownIdentifiers")}</Note>}
       {results.more && <Note>{t("more")}</Note>}
-      {session.hasAnyRole(...READERS) && (
+      {results.more && session.hasAnyRole(...READERS) && (
         <p>
           <Link href={`/controls?${new URLSearchParams({ text: q })}`}>{t("inResults", { q })}</Link>
         </p>

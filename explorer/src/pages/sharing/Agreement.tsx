@@ -48,6 +48,7 @@ export function Agreement({ id }: { id: string }): ReactElement {
                 <p>{t(agreement.terms.shares.length > 0 ? "termsLead" : "textLead")}</p>
                 <Terms agreement={agreement} />
                 <Flags agreement={agreement} />
+                <PhotoWarning agreement={agreement} />
               </Section>
             </Columns>
           );
@@ -68,6 +69,12 @@ function Flags({ agreement: { permits_flags } }: { agreement: AgreementData }): 
   const t = useText("sharing");
   if (typeof permits_flags !== "boolean") return null;
   return permits_flags ? <Note>{t("permitsFlags")}</Note> : <Note tone="suspended">{t("noFlags")}</Note>;
+}
+
+/** Tells the signers that photos may show a field that the agreement withholds. */
+function PhotoWarning({ agreement: { shown_by_photos } }: { agreement: AgreementData }): ReactElement | null {
+  const t = useText("sharing");
+  return shown_by_photos?.length ? <Note tone="suspended">{t("photosShowPlace")}</Note> : null;
 }
 
 /** Warns that the agreement has clauses of a later release. */
@@ -196,6 +203,7 @@ function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null
             )}
           </p>
           {isSigningStep(openStep) && <Flags agreement={agreement} />}
+          {isSigningStep(openStep) && <PhotoWarning agreement={agreement} />}
           {isSigningStep(openStep) && agreement.annex && <AnnexSummary agreement={agreement} />}
           {isSigningStep(openStep) && <Changes agreement={agreement} />}
           {isSigningStep(openStep) && agreement.terms.text && (

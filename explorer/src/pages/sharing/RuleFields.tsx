@@ -82,8 +82,8 @@ function SharedFields({ type, rule, onChange }: Props): ReactElement {
   );
 }
 
-/** Says what the annex requires, and which of its fields the other choices keep from being shared. */
-function AnnexNotes({ type, rule: { annex, withheld = [] } }: Props): ReactElement {
+/** Says what photos may show, what the annex requires, and which of its fields the other choices withhold. */
+function FieldNotes({ type, rule: { annex, photos, withheld = [] } }: Props): ReactElement {
   const t = useText("sharing");
   const format = useFormat();
   const fieldNames = useFieldNames();
@@ -91,6 +91,7 @@ function AnnexNotes({ type, rule: { annex, withheld = [] } }: Props): ReactEleme
   const blocked = dependencies.filter(([field]) => withheld.some((it) => covers(field, it)));
   return (
     <div role="status" className={css.notes}>
+      {photos && <Note>{t("photosShowPlace")}</Note>}
       {annex && <Note>{t("annexHint")}</Note>}
       {annex &&
         blocked.map(([field, fields]) => (
@@ -123,7 +124,7 @@ export function RuleFields(props: Props): ReactElement {
     <div className={css.share} role="group" aria-label={t.code("type", type)}>
       <h2>{t.code("type", type)}</h2>
       <SharedFields {...props} />
-      <AnnexNotes {...props} />
+      <FieldNotes {...props} />
       {type !== "document" && (
         // Open the section if the draft has a limit. Do not close it when the user removes the last limit.
         <details ref={(it) => void (it && hasLimits && (it.open = true))}>
