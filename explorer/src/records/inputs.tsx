@@ -14,10 +14,11 @@ import {
 } from "react";
 import { flushSync } from "react-dom";
 import type { Schemas } from "../api/client";
-import { useFormat, useLanguage, useText } from "../text";
+import { useLanguage, useText } from "../text";
 import { writeNumber } from "../text/numbers";
 import { Button, Checks, Input, Select, TextArea, UNPARSED_PREFIX } from "../ui/fields";
 import { useFaultHint } from "./advice";
+import { CountryInput } from "./CountryInput";
 import { newEntry, zoneAt } from "./draft";
 import css from "./inputs.module.css";
 import { get, isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "./json";
@@ -48,7 +49,7 @@ export function useValidationErrorText(): (fault: ValidationError) => string {
 
 /** Rewrites a code as the schema expects it, while the user types. */
 function normalize(kind: string, text: string): string {
-  if (["country", "place", "currency"].includes(kind)) return text.toUpperCase().replaceAll(" ", "");
+  if (["place", "currency"].includes(kind)) return text.toUpperCase().replaceAll(" ", "");
   return kind === "hs" || kind === "national_code" ? text.replace(/[\s.]/g, "") : text;
 }
 
@@ -76,7 +77,6 @@ export function SchemaField({
 }: SchemaFieldProps): ReactElement | null {
   const { document, faults, clashes, change } = useEditor();
   const words = useWords();
-  const format = useFormat();
   const errorText = useValidationErrorText();
   const hintOf = useFaultHint();
   const t = useText("resultEntry");
@@ -107,6 +107,7 @@ export function SchemaField({
   function control(): ReactElement {
     if (options) return <Select {...field} options={options} />;
     if (kind === "unit") return <UnitSelect {...field} />;
+    if (kind === "country") return <CountryInput {...field} />;
     if (kind === "line") return <Input {...field} type="number" />;
     if (DECIMALS.includes(kind)) {
       const example = t("example", { value: writeNumber(examples?.[0] ?? "", language) });
@@ -128,9 +129,8 @@ export function SchemaField({
         />
       );
     }
-    const country = kind === "country" && value.length === 2 ? format.country(value) : undefined;
     const placeholder = kind === "reference" || !examples ? undefined : t("example", { value: examples[0] ?? "" });
-    return <Input {...field} hint={field.hint ?? country} placeholder={placeholder} readOnly={readOnly} />;
+    return <Input {...field} placeholder={placeholder} readOnly={readOnly} />;
   }
   return (
     <div className={wide ? css.wide : undefined} onFocus={() => setFocused(true)} onBlur={() => setFocused(false)}>
@@ -257,7 +257,7 @@ export function MoreFields({
   children: ReactNode;
 }): ReactElement {
   const { document, faults } = useEditor();
-  // Start with the group open if one of its number fields holds text that could not be parsed.
+  // Start with the group open if one of its fields holds text that could not be parsed.
   const [open, setOpen] = useState(() =>
     JSON.stringify(fields.map((it) => get(document, it))).includes(`"${UNPARSED_PREFIX}`),
   );

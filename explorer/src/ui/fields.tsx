@@ -26,12 +26,15 @@ export function Button({ kind, ...props }: ComponentProps<"button"> & { kind?: K
   return <button type="button" className={css.button} data-kind={kind} {...props} />;
 }
 
-export function LinkButton({ kind, href, children }: { kind?: Kind; href: string; children: ReactNode }): ReactElement {
-  return (
-    <Link className={css.button} data-kind={kind} href={href}>
-      {children}
-    </Link>
-  );
+interface LinkButtonProps {
+  kind?: Kind;
+  href: string;
+  "aria-label"?: string;
+  children: ReactNode;
+}
+
+export function LinkButton({ kind, ...props }: LinkButtonProps): ReactElement {
+  return <Link className={css.button} data-kind={kind} {...props} />;
 }
 
 interface FieldProps {
@@ -84,8 +87,8 @@ export function Input(props: Props<"input">): ReactElement {
 }
 
 /**
- * While the text in a number field cannot be parsed, the field's value is this prefix followed by the text. A form's
- * draft can store such a value, but the node will never accept it as a number.
+ * While the text in a number or country field cannot be parsed, the field's value is this prefix followed by the text. A form's
+ * draft can store such a value, but the node will never accept it.
  */
 export const UNPARSED_PREFIX = "?";
 

@@ -6,6 +6,7 @@ import type { ReactElement } from "react";
 import { useDeclarationWords } from "../../import/declarations";
 import { ConveyanceEditor, NamedFirmFields, TransportFields } from "../../records/ConveyanceFields";
 import { conveyanceFields, type Conveyances, withoutBlankEntries } from "../../records/conveyances";
+import { CountryInput } from "../../records/CountryInput";
 import { vehiclesFor } from "../../records/draft";
 import type { Json } from "../../records/json";
 import { useWords } from "../../records/words";
@@ -39,7 +40,6 @@ const EMPTY_FORM = {
 type FormValues = typeof EMPTY_FORM & Conveyances;
 
 function declarationOf(form: FormValues): Json {
-  const country = (code: string): string | undefined => code.toUpperCase() || undefined;
   return {
     accepted: new Date().toISOString().replace(/\.\d+/, ""),
     direction: form.direction,
@@ -49,7 +49,7 @@ function declarationOf(form: FormValues): Json {
     identifiers: form.container.trim() ? [{ scheme: "container", value: form.container.trim() }] : undefined,
     ...conveyanceFields(form),
     transport_mode: form.mode,
-    route: { departure: country(form.departure) },
+    route: { departure: form.departure || undefined },
     operators: OPERATOR_ROLES.filter((role) => form[role]).map((role) => ({
       role,
       scheme: form[`${role}Scheme`],
@@ -59,7 +59,7 @@ function declarationOf(form: FormValues): Json {
       {
         line: 1,
         hs: form.hs.replace(/\D/g, ""),
-        origin: country(form.origin),
+        origin: form.origin || undefined,
         net_mass: form.mass || undefined,
         value: form.value ? { amount: form.value, currency: form.currency.toUpperCase() } : undefined,
       },
@@ -74,7 +74,6 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
   const { title } = useDeclarationWords();
   const draft = useDraft<FormValues>("declaration", EMPTY_FORM);
   const { value, bind } = draft;
-  const countryProps = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
   const amountProps = { optional: true, type: "number", min: 0, step: "any" };
   function submit(): Promise<void> {
     draft.set(withoutBlankEntries(value));
@@ -100,8 +99,8 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
         <Input label={title("office")} optional pattern={REFERENCE_PATTERN} {...bind("office")} />
         <Input label={title("lines/0/hs")} hint={t("hsHint")} required pattern="(\d\d[. ]?){1,3}" {...bind("hs")} />
         <Input label={title("hs_edition")} required pattern="\d{4}" {...bind("edition")} />
-        <Input label={title("lines/0/origin")} {...countryProps} {...bind("origin")} />
-        <Input label={title("departure")} {...countryProps} {...bind("departure")} />
+        <CountryInput label={title("lines/0/origin")} optional {...bind("origin")} />
+        <CountryInput label={title("departure")} optional {...bind("departure")} />
         <Input label={title("lines/0/net_mass")} {...amountProps} {...bind("mass")} />
         <Input label={title("lines/0/value")} {...amountProps} {...bind("value")} />
         <Input

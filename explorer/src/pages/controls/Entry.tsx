@@ -25,13 +25,16 @@ import css from "./controls.module.css";
 import { EntryFields } from "./EntryFields";
 
 /**
- * The form for a new result that follows up on a partner's result. Only the values that identify the consignment
- * are copied, because the other data belongs to the partner. A truck has other seals and documents on its next trip.
+ * The form for a new result that follows up on a partner's result. Only the values that identify the consignment and
+ * its firms are copied, because the other data belongs to the partner. A truck has other seals and documents on its
+ * next trip.
  */
 export function FollowUp(id: Id): ReactElement {
   const prefill = (result: Result): JsonObject => ({
     identifiers: listAt(documentOf(result), "/identifiers"),
-    ...conveyancesOf(documentOf(result), ["vehicles"]),
+    // An agreement may withhold the identifiers of the firms, and still share their roles.
+    operators: listAt(documentOf(result), "/operators").filter((it) => textAt(it, "/value")),
+    ...conveyancesOf(documentOf(result), ["vehicles", "named_operators"]),
     selection: { reason: "intelligence" },
     prompted_by: { ...id },
   });

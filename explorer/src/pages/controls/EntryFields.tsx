@@ -2,10 +2,11 @@
 import { Fragment, type ReactElement } from "react";
 import { NamedFirmFields, TransportFields } from "../../records/ConveyanceFields";
 import { Choices, Entries, Grid, SchemaField, MoreFields, useEditor } from "../../records/inputs";
-import { textAt } from "../../records/json";
+import { listAt, textAt } from "../../records/json";
 import { categoryOf, fieldsOf } from "../../records/schema";
 import { useWords } from "../../records/words";
 import { useText } from "../../text";
+import { Note } from "../../ui/feedback";
 import { Section, Stack } from "../../ui/layout";
 import { OperatorField } from "./OperatorField";
 import { PhotoFields } from "./Photos";
@@ -21,6 +22,12 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
   const reason = textAt(document, "/selection/reason");
   // A dismissal is a result that dismisses a suspicion without a control.
   const isDismissal = document.kind === "dismissal";
+  const hasIrregularities = listAt(document, "/irregularities").length > 0;
+  const foldedOutcome = [
+    ...(hasIrregularities ? [] : ["/measures"]),
+    ...childPointers("", "recovered author/confidence"),
+    ...(isDismissal ? [] : ["/selection/suspicions"]),
+  ];
   return (
     <>
       {/* The defaults of the first two fields are usually correct, so the third field gets the focus. */}
@@ -47,15 +54,9 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
         <Entries pointer="/operators">{(path) => <OperatorField pointer={path} />}</Entries>
         <NamedFirmFields />
         <Entries pointer="/lines">{(path) => <Line pointer={path} />}</Entries>
-        <MoreFields title={t("moreConsignment")} fields={childPointers("", "office hs_edition route")}>
-          <Grid>{schemaFields("", "office route/departure route/destination hs_edition")}</Grid>
-          <Entries pointer="/route/via">
-            {(path) => (
-              <Grid>
-                <SchemaField pointer={path} />
-              </Grid>
-            )}
-          </Entries>
+        <Route />
+        <MoreFields title={t("moreConsignment")} fields={childPointers("", "office hs_edition")}>
+          <Grid>{schemaFields("", "office hs_edition")}</Grid>
         </MoreFields>
       </Section>
       <Section title={t("control")}>
@@ -84,19 +85,58 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
         <Entries pointer="/irregularities">{(path) => <Irregularity pointer={path} />}</Entries>
         <SchemaField pointer="/author/remarks" hint={t("noNames")} optional />
         <PhotoFields />
-        <MoreFields
-          title={t("moreOutcome")}
-          fields={childPointers(
-            "",
-            `measures recovered author/confidence${isDismissal ? "" : " selection/suspicions"}`,
-          )}
-        >
-          <Choices pointer="/measures" />
+        {hasIrregularities && <Measures />}
+        <MoreFields title={t(hasIrregularities ? "moreFinding" : "moreOutcome")} fields={foldedOutcome}>
+          {!hasIrregularities && <Choices pointer="/measures" />}
           <Grid>{schemaFields("", "recovered/amount recovered/currency author/confidence")}</Grid>
           {!isDismissal && <Suspicions />}
         </MoreFields>
       </Section>
     </>
+  );
+}
+
+function Route(): ReactElement {
+  return (
+    <>
+      <Grid>
+        <SchemaField pointer="/route/departure" />
+        <SchemaField pointer="/route/destination" />
+      </Grid>
+      <Entries pointer="/route/via">
+        {(path) => (
+          <Grid>
+            <SchemaField pointer={path} />
+          </Grid>
+        )}
+      </Entries>
+    </>
+  );
+}
+
+/** The measures that say whether customs kept the goods. */
+const DISPOSALS = ["seized", "destroyed", "released", "returned"];
+
+/** The measures of a result with irregularities, with a reminder if goods were found and their fate is not stated. */
+function Measures(): ReactElement {
+  const t = useText("resultEntry");
+  const { document } = useEditor();
+  const words = useWords();
+  const hasFoundGoods = listAt(document, "/irregularities").some(
+    (it) => textAt(it, "/quantity/amount") || categoryOf(textAt(it, "/type")) === "narcotics",
+  );
+  const hasDisposal = listAt(document, "/measures").some((it) => DISPOSALS.includes(String(it)));
+  return (
+    <Stack>
+      <Choices pointer="/measures" />
+      <div aria-live="polite">
+        {hasFoundGoods && !hasDisposal && (
+          <Note tone="suspended">
+            <b>{t("askSeized")}</b> {t("askSeizedHint", { measure: words.value("/measures/0", "seized") })}
+          </Note>
+        )}
+      </div>
+    </Stack>
   );
 }
 

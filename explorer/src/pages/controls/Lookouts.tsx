@@ -18,6 +18,7 @@ import {
 } from "../../shared/lookouts";
 import { useSchemeOptions } from "../../shared/operators";
 import { isoDay, useCountries, useText } from "../../text";
+import { searchText } from "../../text/search";
 import { announce, Loaded, Note } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
@@ -32,13 +33,6 @@ const PAGE_ROWS = 50;
 const MAX_REASON_LENGTH = 200;
 const MAX_IDENTIFIER_LENGTH = 64;
 const MAX_NAME_LENGTH = 200;
-
-/** Removes case, accents and separators for the list's filter, because the node returns identifiers without them. */
-const searchText = (text: string): string =>
-  text
-    .toLowerCase()
-    .normalize("NFKD")
-    .replace(/[^\p{L}\p{N}]/gu, "");
 
 async function changeLookouts(body: Schemas["LookoutForm"]): Promise<void> {
   await ok(api.POST("/v1/lookouts", { body }));
@@ -56,6 +50,7 @@ export function Lookouts(): ReactElement {
   const [rowLimit, setRowLimit] = useState(PAGE_ROWS);
   const [isAdding, setAdding] = useState(false);
   const [ending, setEnding] = useState<{ id: string; text: string }>();
+  // The node returns identifiers without separators, so the filter ignores them.
   const matchesSearch = (it: Lookout): boolean =>
     [it.identifier, it.reason, it.author].some((text) => searchText(text).includes(searchText(search)));
   const endButton = (id: string, name: string, text: string): ReactElement => (

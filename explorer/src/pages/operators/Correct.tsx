@@ -6,6 +6,7 @@ import { type ReactElement, useState } from "react";
 import { api, requireFiled, ok, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
+import { CountryInput } from "../../records/CountryInput";
 import { isEqual, type JsonObject, put, textAt } from "../../records/json";
 import { allPending } from "../../records/proposals";
 import { useText } from "../../text";
@@ -93,7 +94,7 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
             <Row>
               <Input label={t("region")} optional {...bind(`/addresses/${index}/region`)} />
               <Input label={t("postcode")} optional {...bind(`/addresses/${index}/postcode`)} />
-              <Input label={t("country")} required pattern="[A-Z]{2}" {...bind(`/addresses/${index}/country`)} />
+              <CountryInput label={t("country")} required {...bind(`/addresses/${index}/country`)} />
             </Row>
           </Stack>
         </fieldset>
