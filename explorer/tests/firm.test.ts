@@ -118,4 +118,32 @@ story("a firm is one, whatever names it", async ({ open, step }) => {
     await added.waitFor({ state: "detached" });
     assert.deepEqual(await matches(), ["identifier", "none"]);
   });
+
+  await step("a result's first lines name its firms on a phone, and an answer starts with them", async () => {
+    const stranger = String(Number(alias) + 1);
+    const seizure = {
+      ...result(`${number}/4`, "duns", duns),
+      result: "B1",
+      operators: [
+        { role: "carrier", scheme: "duns", value: stranger },
+        { role: "exporter", scheme: "duns", value: duns },
+      ],
+      named_operators: [{ role: "consignee", name: `Frutas ${word}` }],
+      route: { departure: "UY", via: ["BR"], destination: "BE" },
+      irregularities: [{ type: "tobacco", severity: "major", quantity: { amount: "120", unit: "KGM" } }],
+      measures: ["seized"],
+    };
+    const [filed] = (await write("/v1/records/control-result?complete=true&", { records: [seizure] })).results;
+    const path = `/controls/uy-dna/${filed.id}`;
+    const phone = await open("uy-dna", "officer", path, { locale: "pt-BR", viewport: { width: 390, height: 800 } });
+    const verdict = phone.getByRole("status").filter({ hasText: "fez uma apreensão" });
+    for (const text of ["120 kg", "Uruguai → Brasil → Bélgica", name, `Frutas ${word}`, stranger])
+      await see(verdict, text);
+    const box = await verdict.boundingBox();
+    assert(box && box.y + box.height <= 400, JSON.stringify(box));
+    await inspect(phone, "control-phone");
+    await phone.goto(`${path}/answer`);
+    for (const value of [duns, stranger, `Frutas ${word}`]) await phone.locator(`input[value="${value}"]`).waitFor();
+    await phone.close();
+  });
 });

@@ -1,6 +1,7 @@
 /** Formats the irregularities and the route in the outline (summary) of a control result. */
 import type { Schemas } from "../api/client";
 import { useFormat, useText } from "../text";
+import { type Json, type JsonObject, listAt, textAt } from "./json";
 import { useWords } from "./words";
 
 type Outline = Schemas["ResultOutline"];
@@ -20,6 +21,28 @@ export interface OutlineWords {
 
 /** The maximum number of irregularities that a row lists. */
 const MAX_SHOWN = 2;
+
+const SEVERITIES = ["serious", "major", "minor"];
+
+/** Builds the outline of a result's document, because the node returns outlines only in lists. */
+export function outlineOf(document: JsonObject | undefined): Outline & { found: Irregularity[] } {
+  const field = (parent: Json | undefined, pointer: string): string | undefined => textAt(parent, pointer) || undefined;
+  const rank = ({ severity }: Irregularity): number => (severity ? SEVERITIES.indexOf(severity) : SEVERITIES.length);
+  const found = listAt(document, "/irregularities").map((it) => ({
+    type: field(it, "/type"),
+    severity: field(it, "/severity"),
+    drug: field(it, "/drug/type"),
+    amount: field(it, "/quantity/amount"),
+    unit: field(it, "/quantity/unit"),
+  }));
+  return {
+    departure: field(document, "/route/departure"),
+    via: listAt(document, "/route/via").map(String),
+    destination: field(document, "/route/destination"),
+    found: found.toSorted((a, b) => rank(a) - rank(b)),
+    irregularities: found.length,
+  };
+}
 
 export function useOutlineWords(): OutlineWords {
   const t = useText("resultLinks");

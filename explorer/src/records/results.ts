@@ -9,6 +9,11 @@ export const type = "control-result";
 export const RESULTS: RecordKind = { type, section: "controls", authors: ["inspector", "officer"] };
 /** The possible outcomes of a control. */
 export const FINDINGS = ["conforming", "minor", "discrepancy", "not-verified"] as const;
+/**
+ * The roles of the firms that trade the goods. Only these roles relate two results, because carriers and declarants
+ * serve many unrelated firms.
+ */
+export const TRADER_ROLES = ["exporter", "importer", "seller", "buyer"];
 
 export type Id = { member: string; id: string };
 export type Result = Schemas["RecordAnswer"];

@@ -1,6 +1,6 @@
 /** Displays the fields of a control result as readable text. */
 import type { ReactElement, ReactNode } from "react";
-import { get, type JsonObject, listAt } from "../../records/json";
+import { get, isWithin, type JsonObject, listAt } from "../../records/json";
 import { fieldsOf } from "../../records/schema";
 import { useWords } from "../../records/words";
 import { useText } from "../../text";
@@ -18,15 +18,20 @@ const CONSIGNMENT_FIELDS = pointers(
     "route/departure route/via route/destination operators named_operators hs_edition",
 );
 
+interface FieldGroup {
+  title: string;
+  fields: string[];
+}
+
 /** All fields that the document can have, under their headings. */
-export function useFieldGroups(document: JsonObject): { title: string; fields: string[] }[] {
+export function useFieldGroups(document: JsonObject): FieldGroup[] {
   const t = useText("controls", "common");
   const { label } = useWords();
-  const group = (pointer: string): { title: string; fields: string[] } => ({
+  const group = (pointer: string): FieldGroup => ({
     title: label(pointer),
     fields: fieldsOf(pointer).flatMap((it) => (it.endsWith("/drug") ? fieldsOf(it) : it)),
   });
-  const listGroups = (list: string): ReturnType<typeof group>[] => {
+  const listGroups = (list: string): FieldGroup[] => {
     const entryGroups = listAt(document, list).map((_, index) => group(`${list}/${index}`));
     return entryGroups.length > 0 ? entryGroups : [{ title: label(list), fields: [list] }];
   };
@@ -40,27 +45,34 @@ export function useFieldGroups(document: JsonObject): { title: string; fields: s
   ];
 }
 
-/** Shows a result's photos and non-empty fields. `member` is the result's owner, and defaults to this node's member. */
+/**
+ * Shows a result's irregularities, its photos, and then its other non-empty fields. `member` is the result's owner, and
+ * defaults to this node's member.
+ */
 export function Content({ document, id, member }: { document: JsonObject; id: string; member?: string }): ReactElement {
   const words = useWords();
   function renderValue(pointer: string): ReactNode {
     const text = words.value(pointer, get(document, pointer));
     return text && <span className={css.text}>{text}</span>;
   }
+  function renderGroup({ title, fields }: FieldGroup): ReactNode {
+    const items = fields.map((it): [string, ReactNode] => [words.label(it), renderValue(it)]);
+    return (
+      items.some(([, value]) => value) && (
+        <Section key={title} title={title}>
+          <Facts items={items} />
+        </Section>
+      )
+    );
+  }
+  const groups = useFieldGroups(document);
+  const irregularities = groups.filter(({ fields }) => fields.some((it) => isWithin(it, "/irregularities")));
   return (
     <>
       <Prompt document={document} />
+      {irregularities.map(renderGroup)}
       <Photos document={document} id={id} member={member} />
-      {useFieldGroups(document).map(({ title, fields }) => {
-        const items = fields.map((it): [string, ReactNode] => [words.label(it), renderValue(it)]);
-        return (
-          items.some(([, value]) => value) && (
-            <Section key={title} title={title}>
-              <Facts items={items} />
-            </Section>
-          )
-        );
-      })}
+      {groups.filter((it) => !irregularities.includes(it)).map(renderGroup)}
     </>
   );
 }

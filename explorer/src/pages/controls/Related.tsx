@@ -9,17 +9,11 @@ import { useSession } from "../../api/session";
 import { CONTAINER_DAYS, findByConsignment, type Row, useConsignment, useKeysHint } from "../../records/consignment";
 import { type JsonObject, listAt, textAt } from "../../records/json";
 import { useOutlineWords } from "../../records/outline";
-import { factsOf, type Id, pathOf, type Result, toneOf, type } from "../../records/results";
+import { factsOf, type Id, pathOf, type Result, toneOf, TRADER_ROLES, type } from "../../records/results";
 import { useFormat, useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Day, Member, Status } from "../../ui/marks";
 import { List } from "../../ui/tables";
-
-/**
- * Two results are related if they share an operator in one of these roles. Carriers and declarants are excluded,
- * because they serve many unrelated firms.
- */
-const TRADER_ROLES = ["exporter", "importer", "seller", "buyer"];
 
 /**
  * The number of recent results to show for each firm. The number is small, because showing a partner's result counts as
