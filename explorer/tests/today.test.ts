@@ -112,7 +112,10 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     await see(supervisor, `agreement “${id}” with Chile awaits your signature.`);
     const proposal = supervisor.getByRole("region", { name: "second person" }).getByRole("row", { name: number });
     await proposal.waitFor();
-    assert.match(await supervisor.innerText("main"), /matters await your decision.*Changes and findings/s);
+    assert.match(
+      await supervisor.innerText("main"),
+      /matters await your decision.*Changes and findings.*awaits your acceptance/s,
+    );
     await inspect(supervisor, "today-supervisor");
     await press(proposal, "Approve");
     await press(supervisor.getByRole("dialog"), "Approve");

@@ -65,6 +65,7 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     const own = party.getByRole("table", { name: "Our serious findings" }).getByRole("row", { name: number });
     await see(own, "Serious");
     await see(party.getByRole("status"), /awaits? your decision\. .* our serious findings? on/);
+    await isOnFirstScreen(party, "Withhold for this finding…", 560);
     await own.getByRole("link", { name: "Withhold for this finding…" }).click();
     await see(party, "The reason, the reference and the control result stay with your administration.");
     await see(party, `DUNS ${duns}: “Search its trucks”`);

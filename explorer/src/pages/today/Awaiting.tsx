@@ -1,6 +1,6 @@
 /** The items that await this account's decision. */
 import { useQuery } from "@tanstack/react-query";
-import { type ReactElement, useState } from "react";
+import { type ReactElement, type ReactNode, useState } from "react";
 import { useSession } from "../../api/session";
 import { ProposalsElsewhere } from "../../records/ProposalsElsewhere";
 import { AGREEMENTS } from "../../shared/agreements";
@@ -38,10 +38,10 @@ const APPROVAL_PAGES: Record<string, string> = {
 };
 
 /**
- * Lists the pending items, below a summary that also counts the findings among the `notices`. The summary gives no "all
- * clear" message while there may be notices, because a notice may need a decision too.
+ * Shows a summary, then `children`, and then the pending items. The summary also counts the findings among the
+ * `notices`. It gives no "all clear" message while there may be notices, because a notice may need a decision too.
  */
-export function Awaiting({ notices }: { notices?: Notices }): ReactElement {
+export function Awaiting({ notices, children }: { notices?: Notices; children: ReactNode }): ReactElement {
   const t = useText("today");
   const c = useText("common");
   const format = useFormat();
@@ -65,16 +65,26 @@ export function Awaiting({ notices }: { notices?: Notices }): ReactElement {
   const summarize = useSummary();
 
   const partnerNames = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
+  // The most urgent items come first: partners do not receive a proposed record, such as a seizure, until its approval.
   const items: PendingItem[] = [
+    ...(recordProposals.data?.pending ?? [])
+      .filter((it) => it.proposed_by !== account.pseudonym)
+      .map((proposal) => ({
+        id: `proposal-${proposal.type}-${proposal.id}`,
+        text: proposalText(proposal),
+        target: APPROVAL_PAGES[proposal.type] ?? proposal,
+      })),
+    ...(keys.data ?? []).map(({ id, roles, validUntilMs }) => ({
+      id: `key-${id}`,
+      text: t("key", {
+        id: id.slice(0, 8),
+        roles: format.list(roles.map((it) => c.code("accountRole", it))),
+        day: format.day(validUntilMs),
+      }),
+      target: "/admin/keys",
+    })),
     // Check the role again. Other sections share these queries, so a query can have cached data even if it is disabled
     // here.
-    ...((hasAnyRole("admin") && governanceProposals.data) || [])
-      .filter((it) => needsBallot(it, member))
-      .map(({ id, changes, expires_ms }) => ({
-        id: `ballot-${id}`,
-        text: t("ballot", { id, summary: summarize(changes), day: format.day(expires_ms) }),
-        target: proposalPath(id),
-      })),
     ...((isSupervisor && arrangements.data) || [])
       .filter((it) => nextStep(it, member) === "accept" && !hasEnded(it))
       .map(({ id, parties }) => ({
@@ -94,12 +104,12 @@ export function Awaiting({ notices }: { notices?: Notices }): ReactElement {
       });
       return { id: `agreement-${id}`, text, target: `/sharing/agreements/${encodeURIComponent(id)}` };
     }),
-    ...(recordProposals.data?.pending ?? [])
-      .filter((it) => it.proposed_by !== account.pseudonym)
-      .map((proposal) => ({
-        id: `proposal-${proposal.type}-${proposal.id}`,
-        text: proposalText(proposal),
-        target: APPROVAL_PAGES[proposal.type] ?? proposal,
+    ...((hasAnyRole("admin") && governanceProposals.data) || [])
+      .filter((it) => needsBallot(it, member))
+      .map(({ id, changes, expires_ms }) => ({
+        id: `ballot-${id}`,
+        text: t("ballot", { id, summary: summarize(changes), day: format.day(expires_ms) }),
+        target: proposalPath(id),
       })),
     ...(models.data ?? []).map(({ id, record, recorded_ms }) => ({
       id: `model-${id}`,
@@ -108,15 +118,6 @@ export function Awaiting({ notices }: { notices?: Notices }): ReactElement {
         time: format.time(recorded_ms),
       }),
       target: `/analytics/models/${id}`,
-    })),
-    ...(keys.data ?? []).map(({ id, roles, validUntilMs }) => ({
-      id: `key-${id}`,
-      text: t("key", {
-        id: id.slice(0, 8),
-        roles: format.list(roles.map((it) => c.code("accountRole", it))),
-        day: format.day(validUntilMs),
-      }),
-      target: "/admin/keys",
     })),
   ];
   const approvable = aeoProposals.data?.filter(
@@ -136,36 +137,43 @@ export function Awaiting({ notices }: { notices?: Notices }): ReactElement {
   const showsVerdict = count > 0 || (!hasNotices && otherNodes.length === 0);
   const allQueries = [aeoProposals, arrangements, agreements, recordProposals, models, keys, governanceProposals];
   const error = allQueries.find((it) => it.error)?.error;
-  if (allQueries.some((it) => it.isLoading)) return <Loading />;
+  const isLoading = allQueries.some((it) => it.isLoading);
+  function summary(): ReactNode {
+    if (isLoading) return <Loading />;
+    if (error)
+      return <ErrorNote error={error} retry={() => allQueries.forEach((it) => it.error && void it.refetch())} />;
+    return (
+      showsVerdict && (
+        <Verdict tone={count > 0 ? "suspended" : "valid"} detail={findingsText}>
+          {t("awaits", { count })}
+        </Verdict>
+      )
+    );
+  }
   return (
     <>
-      {error ? (
-        <ErrorNote error={error} retry={() => allQueries.forEach((it) => it.error && void it.refetch())} />
-      ) : (
-        showsVerdict && (
-          <Verdict tone={count > 0 ? "suspended" : "valid"} detail={findingsText}>
-            {t("awaits", { count })}
-          </Verdict>
-        )
-      )}
-      <ProposalsElsewhere counts={otherNodes} />
-      {items.length > 0 && (
-        <ul className={css.matters}>
-          {items.map(({ id, text, target }) => (
-            <li key={id}>
-              {text}
-              {typeof target === "string" ? (
-                <LinkButton href={target}>{c("review")}</LinkButton>
-              ) : (
-                <Button onClick={() => setOpenReview({ title: text, proposal: target })}>{c("review")}</Button>
-              )}
-            </li>
-          ))}
-        </ul>
-      )}
+      {summary()}
+      {children}
       {Boolean(aeoProposals.data?.length) && (
         <Section title={t("approvals")}>
           <Approvals />
+        </Section>
+      )}
+      <ProposalsElsewhere counts={otherNodes} />
+      {!isLoading && items.length > 0 && (
+        <Section title={t("pending")}>
+          <ul className={css.matters}>
+            {items.map(({ id, text, target }) => (
+              <li key={id}>
+                {text}
+                {typeof target === "string" ? (
+                  <LinkButton href={target}>{c("review")}</LinkButton>
+                ) : (
+                  <Button onClick={() => setOpenReview({ title: text, proposal: target })}>{c("review")}</Button>
+                )}
+              </li>
+            ))}
+          </ul>
         </Section>
       )}
       {openReview && <Review {...openReview} onClose={() => setOpenReview(undefined)} />}

@@ -15,11 +15,11 @@ import { Table } from "../../ui/tables";
 import { Holder } from "./Holder";
 import { type Dismiss, ownFindingDismissal } from "./notices";
 import css from "./today.module.css";
+import { WithholdButtons } from "./WithholdButtons";
 
 type Notice = Schemas["FindingNotice"];
 
 function Operators({ notice }: { notice: Notice }): ReactElement[] {
-  const t = useText("withholding");
   const watchText = useText("watch");
   const rolesText = useRolesText();
   const rolesOf = (path: string): string =>
@@ -30,9 +30,6 @@ function Operators({ notice }: { notice: Notice }): ReactElement[] {
     <div key={path} className={css.firm}>
       <Holder {...operator} /> <Issuer id={operator.authorization.member} />
       {rolesOf(path) && <small className={css.detail}>{watchText("inConsignment", { role: rolesOf(path) })}</small>}
-      <div>
-        <Link href={`${path}?withhold_for=${notice.id}`}>{t("fromFinding")}</Link>
-      </div>
     </div>
   ));
 }
@@ -60,6 +57,9 @@ export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
                 <Link href={pathOf(notice)}>{findingText(notice)}</Link>{" "}
                 {notice.serious && <Status tone="ended">{watchText("serious")}</Status>}
                 <small className={css.detail}>{controlledText(notice)}</small>
+                <div className={css.mainAction}>
+                  <WithholdButtons label={t("fromFinding")} resultId={notice.id} operators={notice.operators} />
+                </div>
               </>
             ),
           },
@@ -69,6 +69,7 @@ export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
             numeric: true, // aligns the button to the right
             cell: (notice) => (
               <Button
+                kind="link"
                 aria-label={`${t("dismiss")}: ${findingText(notice)}, ${notice.operators[0]?.authorization.number ?? ""}`}
                 {...dismiss({ findings: [ownFindingDismissal(notice)] })}
               >

@@ -10,13 +10,14 @@ import { useControlDateText, useCategoriesText } from "../../shared/findings";
 import { useDecidesForUnit } from "../../shared/lookouts";
 import { mayBeGreen, operatorPath } from "../../shared/operators";
 import { useFormat, useText } from "../../text";
-import { Button } from "../../ui/fields";
+import { Button, LinkButton } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Member, Status } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder, HolderStatus } from "./Holder";
 import { type Dismiss, resultDismissal, sendDismissal } from "./notices";
 import css from "./today.module.css";
+import { WithholdButtons } from "./WithholdButtons";
 
 type Notice = Schemas["ResultNotice"];
 /** One version of a finding. `subject` holds its private content, if this node can read it. */
@@ -188,6 +189,23 @@ function Firms({ notice }: { notice: Notice }): ReactElement {
   );
 }
 
+/** A row's usual action: withhold the benefits of a firm with a serious finding, or else open the result. */
+function MainAction({ notice, name }: { notice: Notice; name: string }): ReactElement {
+  const t = useText("watch", "withholding");
+  const { hasAnyRole } = useSession();
+  const eligibleOperators = notice.operators.filter((it) => it.decision?.eligible && !it.former);
+  if (hasAnyRole("supervisor") && notice.finding?.serious && eligibleOperators.length > 0)
+    return <WithholdButtons label={t("withhold")} resultId={notice.id} operators={eligibleOperators} />;
+  return (
+    <LinkButton href={pathOf(notice)} aria-label={`${t("openResult")}: ${name}`}>
+      {t("openResult")}
+    </LinkButton>
+  );
+}
+
+/** Whether a finding is serious, or this member has acted against a firm because of a finding that has changed. */
+const isUrgent = ({ finding, concerns }: Notice): boolean => Boolean(finding?.serious) || concerns.includes("measure");
+
 interface Props {
   rows: Notice[];
   dismiss: Dismiss;
@@ -214,11 +232,21 @@ export function ResultTable({ rows, dismiss, onHandled }: Props): ReactElement {
       </div>
       <Table
         label={t("findings")}
-        rows={rows}
+        rows={rows.toSorted((a, b) => Number(isUrgent(b)) - Number(isUrgent(a)))}
         rowKey={pathOf}
         empty=""
         columns={[
-          { title: t("finding"), cell: (it) => <FindingCell notice={it} /> },
+          {
+            title: t("finding"),
+            cell: (notice) => (
+              <>
+                <FindingCell notice={notice} />
+                <div className={css.mainAction}>
+                  <MainAction notice={notice} name={nameOf(notice)} />
+                </div>
+              </>
+            ),
+          },
           {
             title: t("foundBy"),
             cell(notice) {
@@ -240,6 +268,7 @@ export function ResultTable({ rows, dismiss, onHandled }: Props): ReactElement {
             cell: (notice) => (
               <div className={css.buttons}>
                 <Button
+                  kind="link"
                   aria-label={`${t("dismiss")}: ${nameOf(notice)}`}
                   {...dismiss({ findings: [resultDismissal(notice)] })}
                 >

@@ -22,8 +22,12 @@ import { ResultTable } from "./ResultTable";
 import css from "./today.module.css";
 import { WithholdingTable } from "./Withholdings";
 
-/** Shows the notices below `children`, which gets them once they are loaded. */
-export function StatusChanges({ children }: { children: (notices?: Notices) => ReactNode }): ReactElement {
+/** `children` places the section of the notices on the page. It also gets the notices, once they are loaded. */
+export function StatusChanges({
+  children,
+}: {
+  children: (section: ReactElement, notices?: Notices) => ReactElement;
+}): ReactElement {
   const t = useText("watch", "common");
   const { hasAnyRole } = useSession();
   const sectionRef = useRef<HTMLDivElement>(null);
@@ -118,10 +122,5 @@ export function StatusChanges({ children }: { children: (notices?: Notices) => R
       </Section>
     </div>
   );
-  return (
-    <>
-      {children(query.data)}
-      {section}
-    </>
-  );
+  return children(section, query.data);
 }

@@ -1,4 +1,4 @@
-/** The first page after login: what awaits this account, what expires soon, and what has changed. */
+/** The first page after login, by urgency: findings and changes, pending decisions, and then reminders. */
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
 import { AuthorizationList } from "../../shared/AuthorizationList";
@@ -23,10 +23,9 @@ export default function Today(): ReactElement {
       lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}
       actions={<LinkButton href="/operators/check">{listCheckText("title")}</LinkButton>}
     >
-      <StatusChanges>{(notices) => <Awaiting notices={notices} />}</StatusChanges>
+      <StatusChanges>{(section, notices) => <Awaiting notices={notices}>{section}</Awaiting>}</StatusChanges>
       <OpenWithholdings />
       <OutstandingErasures />
-      <FirstSteps />
       {hasAnyRole("officer", "supervisor") && (
         <Section title={t("expiring", { days: EXPIRY_WARNING_DAYS })}>
           <AuthorizationList
@@ -36,6 +35,7 @@ export default function Today(): ReactElement {
           />
         </Section>
       )}
+      <FirstSteps />
     </Page>
   );
 }
