@@ -80,6 +80,8 @@ story("a control result is entered, found at a partner, corrected, proven and wi
       ["HS code", "0803.90"],
       ["Description", goods],
       ["Origin", "ec"],
+      ["Country of dispatch", "PERÚ"],
+      ["Country of destination", "Guine"],
       ["Reason for selection", "I"],
       ["Physical control", " "],
       ["Result", "B"],
@@ -93,8 +95,13 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     ])
       await key(uruguay, label, text);
     await uruguay.reload();
-    await uruguay.getByLabel("Reference").waitFor();
-    await uruguay.keyboard.press("Enter");
+    const destination = uruguay.getByLabel("Country of destination");
+    await see(uruguay, "Country not recognized.");
+    assert.equal(await destination.evaluate((it: HTMLInputElement) => it.validity.valid), false);
+    await destination.fill("cote d'ivoire");
+    await see(uruguay, "Were the goods seized?");
+    assert(!(await uruguay.getByLabel("Seized", { exact: true }).isChecked()));
+    await uruguay.getByLabel("Reference").press("Enter");
     await see(uruguay.getByRole("alert"), "Irregularity 1 › Drug › Form: Required.");
     await see(uruguay.getByRole("group", { name: "Identifier 1" }), "Wrong check digit.");
     await inspect(uruguay, "controls-entry");
@@ -105,7 +112,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await uruguay.getByLabel("Form", { exact: true }).and(uruguay.locator(":focus")).waitFor();
     await key(uruguay, "Form", "P");
     await uruguay.keyboard.press("Control+Enter");
-    await see(uruguay, "Uruguay found irregularities. Drugs.");
+    await see(uruguay, /Uruguay found: .*, 62\.4 kg\. Peru → Côte d’Ivoire/);
     await see(uruguay.getByRole("region", { name: "Assessment" }), login("uy-dna", "inspector").name);
     await see(uruguay.getByRole("region", { name: "Assessment" }), MARKUP);
     path = new URL(uruguay.url()).pathname;
@@ -219,10 +226,12 @@ story("a control result is entered, found at a partner, corrected, proven and wi
   await step("a correction is a new version, and a new entry cannot replace the result", async () => {
     await uruguay.getByRole("link", { name: "Correct", exact: true }).click();
     await uruguay.getByLabel("Quantity (optional)").fill("1064.5");
+    await uruguay.getByLabel("Seized", { exact: true }).check();
     await press(uruguay, "File the correction");
+    await see(uruguay, /Uruguay made a seizure: .*, 1,064\.5 kg\./);
     const version = uruguay.getByRole("row", { name: "Version 2" });
     await see(version, "Irregularity 1 › Quantity: 62.4 1,064.5");
-    assert.equal(await version.getByRole("listitem").count(), 1);
+    assert.equal(await version.getByRole("listitem").count(), 2);
     await see(uruguay.getByRole("region", { name: "Holders and readers" }), "Brazil");
     await inspect(uruguay, "control-own");
 
@@ -239,7 +248,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
   const supervisor = await open("uy-dna", "supervisor", `${path}?version=1`);
 
   await step("a proof discloses only the chosen fields", async () => {
-    await see(supervisor, "62.4 kg");
+    await see(supervisor, /This version no longer applies\. Version 1 stated: .*62\.4 kg/);
     await press(supervisor, "Prove chosen fields");
     await supervisor.getByRole("checkbox", { name: "Quantity" }).check();
     await inspect(supervisor, "control-disclose");
@@ -259,6 +268,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await supervisor.getByLabel("Reason", { exact: true }).selectOption({ label: "Duplicate" });
     await press(supervisor.getByRole("dialog"), "Withdraw");
     await see(supervisor, /Uruguay withdrew this result on .* Duplicate\./);
+    assert.doesNotMatch(await supervisor.getByText("withdrew this result").locator("..").innerText(), /kg|Peru/);
     await see(supervisor, "Verified in this browser");
   });
 
@@ -283,7 +293,28 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await brazil.goto("/controls/charts");
     await see(brazil, /found in [\d.]+% of targeted controls and in [\d.]+% of random controls/);
     await see(brazil, "Most frequent category of irregularity");
+    await see(brazil, /, by month$/);
     await inspect(brazil, "controls-charts");
+  });
+
+  await step("the seized quantities are rounded, and a month without a seizure is zero", async () => {
+    const cocaine = { type: "drugs", drug: "cocaine", unit: "KGM", count: 1 };
+    await alter(brazil, /control-result\/summary/, (it) => ({
+      ...it,
+      seized_by_route: [{ ...cocaine, amount: "2422.950016", departure: "VC", destination: "CD" }],
+      seized_by_month: [
+        { ...cocaine, amount: "0.000008", month: "2026-02" },
+        { ...cocaine, amount: "2422.950008", month: "2025-12" },
+      ],
+    }));
+    await brazil.setViewportSize({ width: 390, height: 800 });
+    await brazil.goto("/controls/charts?from=2025-11&until=2026-03");
+    await see(brazil, /^St\.? Vincent .* → Congo - Kinshasa$/);
+    assert.match(
+      await brazil.getByRole("figure").filter({ hasText: "by month" }).innerText(),
+      /Nov 2025\s+0 kg\s+Dec 2025\s+2,423 kg\s+Jan 2026\s+0 kg\s+Feb 2026\s+0\.000008 kg\s+Mar 2026\s+0 kg/,
+    );
+    await inspect(brazil, "controls-months");
   });
 });
 

@@ -3,12 +3,15 @@
  * lazily loaded pages, to keep the plotting library out of the main bundle.
  */
 import { plot, type PlotOptions } from "@observablehq/plot";
-import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
-import { useText } from "../text";
-import css from "./ui.module.css";
+import { type ReactElement, useEffect, useRef, useState } from "react";
+import { Figure, type FigureProps } from "./Figure";
 
-export function Chart(props: { title: string; note?: string; options: PlotOptions; table: ReactNode }): ReactElement {
-  const { title, options } = props;
+interface Props extends FigureProps {
+  /** The options of the drawing, or a function that derives them from the drawing's width in pixels. */
+  options: PlotOptions | ((width: number) => PlotOptions);
+}
+
+export function Chart({ options, ...props }: Props): ReactElement {
   const frame = useRef<HTMLDivElement>(null);
   const [width, setWidth] = useState(0);
   useEffect(() => {
@@ -18,26 +21,19 @@ export function Chart(props: { title: string; note?: string; options: PlotOption
   }, []);
   useEffect(() => {
     if (width === 0) return;
-    const drawing = plot({ width, height: 260, style: { font: "13px var(--sans)", background: "none" }, ...options });
+    const drawing = plot({
+      width,
+      height: 260,
+      style: { font: "13px var(--sans)", background: "none" },
+      ...(typeof options === "function" ? options(width) : options),
+    });
     // The table is the accessible form of the data.
     drawing.setAttribute("aria-hidden", "true");
     frame.current?.replaceChildren(drawing);
   }, [options, width]);
   return (
-    <figure className={css.chart}>
-      <figcaption>
-        <strong>{title}</strong>
-        {props.note && (
-          <p>
-            <small>{props.note}</small>
-          </p>
-        )}
-      </figcaption>
+    <Figure {...props}>
       <div ref={frame} />
-      <details>
-        <summary>{useText("common")("asTable")}</summary>
-        {props.table}
-      </details>
-    </figure>
+    </Figure>
   );
 }

@@ -17,12 +17,22 @@ import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { type Bar, Bars, sumCounts } from "./Bars";
 import css from "./controls.module.css";
+import { monthsOf } from "./months";
 import { Seized } from "./Seized";
 
 type Summary = Schemas["ControlSummary"];
 
 const INDEXING_POLL_MS = 1_000;
 const COLOURS = { targeted: "var(--action)", random: "var(--suspended)" };
+const RATE_MARGINS = { marginLeft: 48, marginRight: 104 };
+/** The width in pixels that the label of one month needs on an axis. */
+const MONTH_LABEL_WIDTH = 96;
+/** Keeps one significant digit of a small share, so that it does not read as 0%. */
+const PERCENT: Intl.NumberFormatOptions = {
+  style: "percent",
+  maximumSignificantDigits: 1,
+  roundingPriority: "morePrecision",
+};
 
 export default function Charts(): ReactElement {
   const t = useText("resultCharts");
@@ -64,7 +74,7 @@ export default function Charts(): ReactElement {
             )}
             <Rates rows={summary.rows} />
             <Breakdowns summary={summary} />
-            <Seized summary={summary} />
+            <Seized summary={summary} period={filters.value} />
           </>
         )}
       </Loaded>
@@ -76,7 +86,7 @@ export default function Charts(): ReactElement {
 function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
   const t = useText("resultCharts", "common");
   const format = useFormat();
-  const percent = (share: number): string => format.number(share, { style: "percent", maximumFractionDigits: 1 });
+  const percent = (share: number): string => format.number(share, { ...PERCENT, maximumFractionDigits: 1 });
   const inspected = rows.filter((it) => it.finding !== "not-verified" && typeof it.random === "boolean");
   const months = [...new Set(inspected.map((it) => it.month))].sort();
   // `whole` counts all inspections in the group, and `part` counts the inspections with a finding.
@@ -101,24 +111,28 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
   const title = second
     ? t("rates", { targeted: percent(first.total.rate), random: percent(second.total.rate) })
     : t(`rate.${first.name}`, { rate: percent(first.total.rate) });
-  const tickStep = Math.ceil(months.length / 7);
+  function monthTicks(width: number): Date[] {
+    const axisWidth = width - RATE_MARGINS.marginLeft - RATE_MARGINS.marginRight;
+    const allMonths = monthsOf({}, months, months.at(-1) ?? "");
+    const step = Math.ceil(allMonths.length / Math.max(1, Math.floor(axisWidth / MONTH_LABEL_WIDTH)));
+    return allMonths.filter((_, index) => index % step === 0).map((it) => new Date(it));
+  }
   // The series whose last point is highest. Its label moves up and the other one down, so that they do not overlap.
   const upperSeries = series.toSorted((a, b) => (b.points.at(-1)?.rate ?? 0) - (a.points.at(-1)?.rate ?? 0))[0];
   return (
     <Chart
       title={title}
       note={`${series.map((it) => `${t(it.name)}: ${t("outOf", it.total)}.`).join(" ")} ${t("ratesNote")}`}
-      options={{
-        marginLeft: 48,
-        marginRight: 104,
+      options={(width) => ({
+        ...RATE_MARGINS,
         x: {
           type: "utc",
           label: null,
           inset: 16,
-          ticks: months.filter((_, index) => index % tickStep === 0).map((it) => new Date(it)),
+          ticks: monthTicks(width),
           tickFormat: (date: Date) => format.month(date.toISOString()),
         },
-        y: { label: null, grid: true, zero: true, nice: true, ticks: 5, tickFormat: percent },
+        y: { label: null, insetBottom: 12, grid: true, zero: true, nice: true, ticks: 5, tickFormat: percent },
         r: { range: [0, 6] },
         marks: series.flatMap((line) => {
           const position = { x: "x", y: "rate" };
@@ -139,7 +153,7 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
             Plot.text(line.points.slice(-1), { ...position, ...label, fill: colour, fontWeight: 600 }),
           ];
         }),
-      }}
+      })}
       table={
         <Table
           label={title}
@@ -179,7 +193,8 @@ function Breakdowns({ summary }: { summary: Summary }): ReactElement {
   // A delay is the time between a control and the entry of its result.
   const delays = summary.delays.map((it) => ({ name: t.code("delay", String(it.days ?? "more")), count: it.count }));
   const sameDayShare = format.number(sumCounts(summary.delays.filter((it) => it.days === 0)) / sumCounts(delays), {
-    style: "percent",
+    ...PERCENT,
+    maximumFractionDigits: 0,
   });
   const topNames = (bars: Bar[]): { name: string } => ({
     name: format.list(bars.filter((it) => it.count === bars[0]?.count).map((it) => it.name)),
