@@ -21,8 +21,8 @@ export function CountryInput({ value, onChange, ...props }: ComponentProps<typeo
   const unparsedText = value.startsWith(UNPARSED_PREFIX) ? value.slice(UNPARSED_PREFIX.length) : undefined;
   const problem = unparsedText === undefined ? "" : t("unknownCountry");
   useLayoutEffect(() => input.current?.setCustomValidity(problem && `${problem} ${t("countryAdvice")}`));
-  // When the user leaves the field, the error replaces the hint. Both take one line, because a click on the next control
-  // would be lost if the layout shifted.
+  // When the user leaves the field, the error replaces the hint. Both take one line, because a click on the next
+  // control would be lost if the layout shifted.
   const showsProblem = problem !== "" && !isFocused;
   const hint = value && !problem ? `${format.country(value)} (${value})` : t("countryHint");
   function change(text: string): void {

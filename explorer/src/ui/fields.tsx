@@ -87,8 +87,8 @@ export function Input(props: Props<"input">): ReactElement {
 }
 
 /**
- * While the text in a number or country field cannot be parsed, the field's value is this prefix followed by the text. A form's
- * draft can store such a value, but the node will never accept it.
+ * While the text in a number or country field cannot be parsed, the field's value is this prefix
+ * followed by the text. A form's draft can store such a value, but the node will never accept it.
  */
 export const UNPARSED_PREFIX = "?";
 
