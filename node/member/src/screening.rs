@@ -166,10 +166,10 @@ impl Member {
             let screen = |item| {
                 let suspects = suspects_of(item, snapshot);
                 let findings = snapshot.links.matching(&suspects, snapshot.now.effective_ms);
-                kinds.extend(suspects.keys.iter().filter(|_| !suspects.is_guess).map(|it| it.kind));
-                kinds.extend(
-                    findings.iter().flat_map(|it| &it.kinds).chain(&suspects.apparent_kind),
-                );
+                if !(suspects.is_guess && suspects.may_be_firm) {
+                    kinds.extend(suspects.keys.iter().map(|it| it.kind));
+                }
+                kinds.extend(findings.iter().flat_map(|it| &it.kinds));
                 let lookouts = snapshot.lookouts.matching(&suspects);
                 summarize(Matches { suspects, findings, lookouts })
             };

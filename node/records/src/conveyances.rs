@@ -18,9 +18,6 @@ use crate::{
 /// of six characters.
 const PLATE_CHARS: std::ops::RangeInclusive<usize> = 2..=11;
 
-/// The length of most plates. The identifiers of firms are usually longer.
-const USUAL_PLATE_CHARS: std::ops::RangeInclusive<usize> = 5..=8;
-
 /// Maximum number of groups in which people write a plate, as in `AB 123 CD`.
 const MAX_PLATE_WORDS: usize = 3;
 
@@ -35,6 +32,13 @@ const MIN_DOCUMENT_PART_CHARS: usize = 9;
 /// Abbreviations that people write before a vessel's name, after [`fold`]: motor vessel, motor
 /// tanker and motonave.
 const VESSEL_PREFIXES: [&str; 6] = ["m v ", "mv ", "m t ", "mt ", "m n ", "mn "];
+
+/// Abbreviations that people write before a document's number, after [`compact`]. The longer of two
+/// with the same beginning comes first.
+const DOCUMENT_LABELS: [&str; 8] = ["MAWB", "AWBNO", "AWB", "MBL", "BLNO", "BL", "CRT", "CMR"];
+
+/// Abbreviations of a tractor and a semi-trailer, which are also the codes of countries.
+const VEHICLE_REMARKS: [&str; 2] = ["TR", "SR"];
 
 /// Words that people write before a voyage's number, after [`fold`].
 const VOYAGE_WORDS: [&str; 5] = ["v", "voy", "voyage", "viaje", "viagem"];
@@ -158,24 +162,24 @@ fn marked_plate(text: &str) -> Option<MatchKey> {
 /// Returns the country that follows a plate in brackets, as in `HBT771 (PY)`.
 fn bracketed_country(text: &str) -> Option<&str> {
     let (_, mark) = text.trim_end().strip_suffix(')')?.rsplit_once('(')?;
-    Some(mark).filter(|it| is_country_code(it))
+    Some(mark).filter(|it| is_country_code(it) && !VEHICLE_REMARKS.contains(it))
 }
 
 fn seal(text: &str) -> Result<String, Flaw> {
     single(text, separates_short_numbers, number)
 }
 
-/// Reads a document's number, without the abbreviation that may precede an airline's waybill.
+/// Reads a document's number, without a label such as `B/L`.
 fn one_document_number(text: &str) -> Result<String, Flaw> {
     let value = number(text)?;
-    let digits = value.strip_prefix("AWB").or_else(|| value.strip_prefix("MAWB"));
-    let is_waybill = |it: &&str| it.len() == 11 && it.bytes().all(|byte| byte.is_ascii_digit());
-    Ok(digits.filter(is_waybill).unwrap_or(&value).to_owned())
+    let rest = DOCUMENT_LABELS.iter().find_map(|it| value.strip_prefix(it));
+    Ok(rest.filter(|it| it.len() >= MIN_PART_CHARS).unwrap_or(&value).to_owned())
 }
 
 fn document_number(text: &str) -> Result<String, Flaw> {
     let value = single(text, |it| SEPARATORS.contains(&it), one_document_number)?;
-    for is_separator in [separates_short_numbers, char::is_whitespace] {
+    refuse_list(text.split(" / "), MIN_PART_CHARS, one_document_number)?;
+    for is_separator in [separates_short_numbers, char::is_whitespace, |it| it == '-'] {
         refuse_list(text.split(is_separator), MIN_DOCUMENT_PART_CHARS, one_document_number)?;
     }
     Ok(value)
@@ -325,24 +329,6 @@ impl MatchKey {
             return keys.collect();
         }
         keys.map(|it| it.qualified(bracketed_country(text))).chain(marked_plate(text)).collect()
-    }
-}
-
-impl MatchKind {
-    /// Returns the kind whose usual form a text has: a valid IMO number, a valid number of an
-    /// airline's waybill, or a plate of letters and digits.
-    pub fn recognize(text: &str) -> Option<MatchKind> {
-        let is_usual_plate = |value: String| {
-            USUAL_PLATE_CHARS.contains(&value.chars().count())
-                && value.contains(char::is_alphabetic)
-        };
-        [
-            (MatchKind::Vessel, imo(text).is_ok()),
-            (MatchKind::TransportDocument, air_waybill(text).is_ok()),
-            (MatchKind::Plate, plate(text).is_ok_and(is_usual_plate)),
-        ]
-        .into_iter()
-        .find_map(|(kind, fits)| fits.then_some(kind))
     }
 }
 

@@ -33,7 +33,7 @@ fn every_spelling_of_a_value_has_one_key() {
         (Vessel, "MSCGULSUN", &["MSC Gülsün", "M/V MSC GULSUN", "mv msc-gulsun"]),
         (Seal, "EU0012345", &["eu 0012345", "EU-0012345"]),
         (TransportDocument, "17612345675", &["176-1234 5675", "AWB 176-12345675"]),
-        (TransportDocument, "MVD202600042", &["MVD/202600042", "MVD 202600042"]),
+        (TransportDocument, "MVD202600042", &["MVD/202600042", "B/L MVD 202600042"]),
         (Name, "FRUTASDELSUR", &["Frutas del Sur S.A.", "FRUTAS DEL SÚR, sociedad anónima"]),
     ] {
         for text in spellings {
@@ -81,6 +81,8 @@ fn a_declaration_only_warns_and_matches_by_the_probable_value() {
         (waybill("020-11111111 / 176-12345675"), "17612345675"),
         (bill("MAEU999999991/MAEU123456789"), "MAEU123456789"),
         (bill("MAEU999999991 MAEU123456789"), "MAEU123456789"),
+        (bill("MAEU999999991-MAEU123456789"), "MAEU123456789"),
+        (bill("UY/0041 / UY/0042"), "UY0042"),
         (json!({ "vessels": [{ "imo": "Ever Given (IMO 9811000)" }] }), "9811000"),
         (json!({ "vessels": [{ "name": "IMO 9811000" }] }), "9811000"),
         (json!({ "vehicles": [{ "plate": "SBB5678 / SBA1234" }] }), "SBA1234"),
@@ -108,6 +110,7 @@ fn a_country_mark_or_an_imo_number_in_the_text_gives_a_further_key() {
         (plate("PY-HBT771"), "PYHBT771 HBT771/PY"),
         (plate("AAHK 482 py"), "AAHK482PY AAHK482/PY"),
         (plate("HBT771 (AR)"), "HBT771/AR"),
+        (plate("HBT771 (SR)"), "HBT771"),
         (plate("AB 123 CD"), "AB123CD"),
         (
             json!({ "vessels": [{ "name": "Ever Given (IMO 9811000)" }] }),

@@ -18,7 +18,7 @@ use super::{
     links::first_key,
     shipment::{consignment_key, consignment_keys},
 };
-use crate::{CheckedEntry, Checker};
+use crate::{CheckedEntry, Checker, Match};
 
 /// A serious finding matches for this long after its control, unless [`SHORT_WINDOW_MS`] applies.
 const WINDOW_MS: u64 = 90 * DAY_MS;
@@ -54,8 +54,8 @@ pub struct Suspects {
     /// Whether `keys` is only a possible reading of a list's entry. The absence of a match then
     /// says nothing about the entry.
     pub is_guess: bool,
-    /// The kind of conveyance that such an entry looks like, unless the entry can be a firm.
-    pub apparent_kind: Option<MatchKind>,
+    /// Whether such an entry is a firm's name or identifier, though possibly a mistyped one.
+    pub may_be_firm: bool,
     /// The roles of the traders whose benefits the member withholds.
     pub withheld_roles: BTreeSet<String>,
     subheadings: BTreeSet<String>,
@@ -118,10 +118,16 @@ impl Suspects {
         };
         // A number such as a vessel's can also be a valid identifier of a firm.
         let is_guess = keys.is_empty() && checked.verdict.is_none();
-        let apparent_kind = (is_guess && tags.is_empty()).then(|| MatchKind::recognize(text));
+        let may_be_firm = !tags.is_empty()
+            || !checked.other_authorizations.is_empty()
+            || checked.matched == Match::Invalid;
         if is_guess {
             let kinds = [MatchKind::Plate, MatchKind::Vessel, MatchKind::TransportDocument];
-            keys.extend(kinds.into_iter().flat_map(|kind| MatchKey::probable(kind, text)));
+            // A firm's valid identifier is not a mistyped number of something else.
+            keys.extend(kinds.into_iter().flat_map(|kind| match tags.is_empty() {
+                true => MatchKey::probable(kind, text),
+                false => Vec::from_iter(MatchKey::parse(kind, text)),
+            }));
             // A word without a digit is more probably the name of a firm than of a vessel.
             keys.retain(|it| it.value.contains(char::is_numeric));
         }
@@ -129,7 +135,7 @@ impl Suspects {
             firms: Vec::from_iter((!tags.is_empty()).then(|| (String::new(), tags))),
             keys,
             is_guess,
-            apparent_kind: apparent_kind.flatten(),
+            may_be_firm,
             ..Suspects::default()
         }
     }

@@ -43,7 +43,7 @@ fn findings_cell(checked: &CheckAnswer, row: &CheckRow) -> Option<String> {
     // Mention the partners whose findings are unavailable. A plain 0 would suggest that they found
     // nothing.
     Some(match partners_without_alerts(&checked.finding_gaps) {
-        Some(partners) => format!("{count} (without {partners})"),
+        Some(partners) => format!("{count} (may lack findings of {partners})"),
         None => count,
     })
 }
