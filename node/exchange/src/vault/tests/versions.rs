@@ -28,14 +28,14 @@ pub(super) fn refusal(directory: &Path) -> VaultError {
 #[test]
 fn new_and_unversioned_vaults_get_the_marker() {
     let (directory, vault) = new_vault();
-    assert_eq!(vault.db.get(MARKER).unwrap(), Some(vec![0, 0, 0, 4]));
+    assert_eq!(vault.db.get(MARKER).unwrap(), Some(vec![0, 0, 0, 5]));
     let record = entry(1, 5, &["a"]);
     vault.put(std::slice::from_ref(&record)).unwrap();
     drop(vault);
     raw(directory.path()).delete(MARKER).unwrap();
 
     let vault = Vault::open(directory.path(), &KEY).unwrap();
-    assert_eq!(vault.db.get(MARKER).unwrap(), Some(vec![0, 0, 0, 4]));
+    assert_eq!(vault.db.get(MARKER).unwrap(), Some(vec![0, 0, 0, 5]));
     assert_eq!(vault.get(&record.commitment).unwrap(), Some(record));
 }
 
@@ -47,10 +47,10 @@ fn a_newer_vault_with_other_tables_is_refused_unchanged() {
     db.drop_cf(PROPOSALS).unwrap();
     db.create_cf("unknown", &Options::default()).unwrap();
     db.put_cf(db.cf_handle("unknown").unwrap(), "key", "value").unwrap();
-    db.put(MARKER, 5u32.to_be_bytes()).unwrap();
+    db.put(MARKER, 6u32.to_be_bytes()).unwrap();
     drop(db);
     let message = refusal(directory.path()).to_string();
-    assert!(message.contains("has format 5") && message.contains("up to format 4"), "{message}");
+    assert!(message.contains("has format 6") && message.contains("up to format 5"), "{message}");
 }
 
 #[test]

@@ -69,7 +69,8 @@ fn photos_are_shared_only_while_their_agreement_is_in_force() {
 
     channel.change(RECEIVER, "sign", "b");
     assert_eq!(photos_by_grant(&mut channel, &result), [false, true]);
-    assert_eq!(channel.decision(&result), granted("b"));
+    // The first agreement applies, with the photos of the second.
+    assert_eq!(channel.decision(&result), granted("a"));
 
     channel.change(OWNER, "suspend", "b");
     assert_eq!(channel.decision(&result), granted("a /photos"));
