@@ -33,9 +33,11 @@ const MIN_DOCUMENT_PART_CHARS: usize = 9;
 /// tanker and motonave.
 const VESSEL_PREFIXES: [&str; 6] = ["m v ", "mv ", "m t ", "mt ", "m n ", "mn "];
 
-/// Abbreviations that people write before a document's number, after [`compact`]. The longer of two
-/// with the same beginning comes first.
-const DOCUMENT_LABELS: [&str; 8] = ["MAWB", "AWBNO", "AWB", "MBL", "BLNO", "BL", "CRT", "CMR"];
+/// Abbreviations that people write before a document's number, after [`compact`].
+const DOCUMENT_LABELS: [&str; 6] = ["MAWB", "AWB", "MBL", "BL", "CRT", "CMR"];
+
+/// Abbreviations of the word "number" that may follow such a label, after [`fold`].
+const NUMBER_WORDS: [&str; 5] = ["n", "no", "nr", "nro", "num"];
 
 /// Abbreviations of a tractor and a semi-trailer, which are also the codes of countries.
 const VEHICLE_REMARKS: [&str; 2] = ["TR", "SR"];
@@ -171,7 +173,16 @@ fn seal(text: &str) -> Result<String, Flaw> {
 
 /// Reads a document's number, without a label such as `B/L`.
 fn one_document_number(text: &str) -> Result<String, Flaw> {
-    let value = number(text)?;
+    let folded = fold(&without_remarks(text));
+    let mut words = Vec::from_iter(folded.split(' '));
+    let follows_label =
+        |index: usize| DOCUMENT_LABELS.contains(&&*words[..index].concat().to_uppercase());
+    if let Some(index) =
+        words.iter().position(|it| NUMBER_WORDS.contains(it)).filter(|it| follows_label(*it))
+    {
+        words.remove(index);
+    }
+    let value = number(&words.concat())?;
     let rest = DOCUMENT_LABELS.iter().find_map(|it| value.strip_prefix(it));
     Ok(rest.filter(|it| it.len() >= MIN_PART_CHARS).unwrap_or(&value).to_owned())
 }
@@ -179,6 +190,8 @@ fn one_document_number(text: &str) -> Result<String, Flaw> {
 fn document_number(text: &str) -> Result<String, Flaw> {
     let value = single(text, |it| SEPARATORS.contains(&it), one_document_number)?;
     refuse_list(text.split(" / "), MIN_PART_CHARS, one_document_number)?;
+    let with_letters = text.split_whitespace().filter(|it| it.contains(char::is_alphabetic));
+    refuse_list(with_letters, MIN_PART_CHARS + 1, one_document_number)?;
     for is_separator in [separates_short_numbers, char::is_whitespace, |it| it == '-'] {
         refuse_list(text.split(is_separator), MIN_DOCUMENT_PART_CHARS, one_document_number)?;
     }

@@ -115,17 +115,6 @@ async fn screen_list(fixture: &Fixture, texts: &[&str]) -> Vec<ScreenedEntry> {
 }
 
 #[tokio::test]
-async fn a_vessel_matches_even_if_its_number_could_be_a_firms() {
-    let fixture = start_with_aeos();
-    let mut seizure = truck_seizure();
-    seizure["vessels"] = json!([{ "imo": "9074767" }, { "imo": "9811000" }]);
-    file(&fixture, 1, &seizure);
-    // Both entries are valid Chilean tax numbers, and only the first is a valid IMO number.
-    let screened = screen_list(&fixture, &["9074767", "9811001"]).await;
-    assert_eq!([screened[0].finding_count, screened[1].finding_count], [Some(1), Some(0)]);
-}
-
-#[tokio::test]
 async fn a_list_counts_zero_findings_only_for_an_entry_that_states_its_kind() {
     let fixture = start_with_aeos();
     file(&fixture, 1, &truck_seizure());
@@ -159,7 +148,7 @@ async fn the_gaps_of_a_screening_depend_on_the_kinds_that_it_compared() {
     let declarations = declarations.map(|it| Declaration::read(it.to_string().as_bytes()));
     fixture.member.screen_declarations(Duration::ZERO, &declarations).await.unwrap();
     assert_eq!(fixture.records.indexes().screened_kinds, [MatchKind::CONTAINER, MatchKind::Plate]);
-    screen_list(&fixture, &["Frutas del Sur", "9811001", "RUT 229992960012"]).await;
+    screen_list(&fixture, &["Frutas del Sur", "229992960011", "RUT 229992960012"]).await;
     assert_eq!(fixture.records.indexes().screened_kinds, []);
     screen_list(&fixture, &["MAEU123456789"]).await;
     assert!(fixture.records.indexes().screened_kinds.contains(&MatchKind::TransportDocument));

@@ -33,7 +33,11 @@ fn every_spelling_of_a_value_has_one_key() {
         (Vessel, "MSCGULSUN", &["MSC Gülsün", "M/V MSC GULSUN", "mv msc-gulsun"]),
         (Seal, "EU0012345", &["eu 0012345", "EU-0012345"]),
         (TransportDocument, "17612345675", &["176-1234 5675", "AWB 176-12345675"]),
-        (TransportDocument, "MVD202600042", &["MVD/202600042", "B/L MVD 202600042"]),
+        (
+            TransportDocument,
+            "MVD202600042",
+            &["MVD/202600042", "B/L MVD 202600042", "CRT N° MVD/202600042"],
+        ),
         (Name, "FRUTASDELSUR", &["Frutas del Sur S.A.", "FRUTAS DEL SÚR, sociedad anónima"]),
     ] {
         for text in spellings {
@@ -83,6 +87,7 @@ fn a_declaration_only_warns_and_matches_by_the_probable_value() {
         (bill("MAEU999999991 MAEU123456789"), "MAEU123456789"),
         (bill("MAEU999999991-MAEU123456789"), "MAEU123456789"),
         (bill("UY/0041 / UY/0042"), "UY0042"),
+        (bill("UY/0041 UY/0042"), "UY0042"),
         (json!({ "vessels": [{ "imo": "Ever Given (IMO 9811000)" }] }), "9811000"),
         (json!({ "vessels": [{ "name": "IMO 9811000" }] }), "9811000"),
         (json!({ "vehicles": [{ "plate": "SBB5678 / SBA1234" }] }), "SBA1234"),
