@@ -8,6 +8,8 @@
 //! Add each view to the test in the CLI's `output::received`, which compares the names of the
 //! fields with the OpenAPI document.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -41,12 +43,14 @@ pub struct Agreement {
     pub permits_flags: Option<bool>,
     /// The withheld fields that the shared photos may show nevertheless.
     pub shown_by_photos: Vec<String>,
+    /// The withheld fields that other agreements share, by the id of each such agreement.
+    pub shared_elsewhere: BTreeMap<String, Vec<String>>,
     /// The digest of the annex, if the agreement has one.
     pub annex: Option<String>,
     /// The clauses of the annex that the node does not know.
     pub unknown_clauses: Vec<String>,
     /// The fields that are withheld although the terms do not list them, by record type.
-    pub also_withheld: std::collections::BTreeMap<String, Vec<String>>,
+    pub also_withheld: BTreeMap<String, Vec<String>>,
     /// The differences from the agreement that this one replaces.
     pub changes: Option<Vec<TermChange>>,
 }
@@ -157,12 +161,16 @@ pub struct Benefit {
     pub withheld: Option<WithholdingAnswer>,
     /// The head office's identifier, if the request named a branch.
     pub head_office: Option<String>,
+    /// For a yes, the operator's other authorizations that are suspended or revoked.
+    pub suspended_or_revoked: Vec<crate::authorizations::AuthorizationRow>,
 }
 
 /// The eligibility of one authorization.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Eligibility {
+    /// For a yes, the holder's other authorizations that are suspended or revoked.
+    pub suspended_or_revoked: Vec<crate::authorizations::AuthorizationRow>,
     /// This member's withholding of the operator's benefits, if one is in force.
     pub withheld: Option<WithholdingAnswer>,
 }

@@ -358,6 +358,12 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
         row(&format!("party {}", party.member), party_status(party));
     }
     output::table(&table);
+    for (other, fields) in &extra_fields.shared_elsewhere {
+        output::notice(format_args!(
+            "warning: the agreement withholds {}, but partners still receive that under the agreement {other}",
+            output::plain(&fields.join(" "))
+        ));
+    }
     if !extra_fields.shown_by_photos.is_empty() {
         output::notice(format_args!(
             "warning: the agreement withholds {}, but the metadata of a shared photo may show the \

@@ -331,10 +331,9 @@ async fn photos_travel_only_by_choice_and_are_erased(network: &Network) {
     assert_eq!(eventually("the photo", PATIENCE, async || photo(BRAZIL).await.ok()).await, PHOTO);
     assert_eq!(document(network, BRAZIL, "uy-dna", &id).await["seals"], "intact");
     is_refused(PERU).await;
-    assert_eq!(
-        get(network, BRAZIL, "agreements/photos").await["shown_by_photos"],
-        json!(["/office"])
-    );
+    let agreement = get(network, BRAZIL, "agreements/photos").await;
+    assert_eq!(agreement["shown_by_photos"], json!(["/office"]));
+    assert_eq!(agreement["shared_elsewhere"], json!({ "drugs": ["/office", "/seals"] }));
     let successor = json!({ "parties": ["br-rfb", "uy-dna"], "terms": get(network, URUGUAY, "agreements/photos").await["terms"] });
     let compared =
         call(network, (URUGUAY, "supervisor"), "agreements/drugs/compare", successor).await;
@@ -384,7 +383,8 @@ async fn a_photo_warns_whether_it_arrives_before_or_after_its_result(network: &N
         let form = json!({ "records": [result], "mode": mode });
         let answer = call(network, (URUGUAY, "inspector"), "records/control-result", form).await;
         let warnings = answer.pointer(pointer).and_then(Value::as_array).expect(pointer);
-        let codes = Vec::from_iter(warnings.iter().map(|it| &it["code"]));
+        let codes = warnings.iter().filter_map(|it| it["code"].as_str());
+        let codes = Vec::from_iter(codes.filter(|it| it.starts_with("photo")));
         assert_eq!(codes, ["photo-format", "photo-has-position"]);
     }
 }

@@ -3,16 +3,21 @@
 mod annexes;
 mod changes;
 mod forms;
+mod overlap;
 
-use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use axum::{Json, extract::State};
 use precinto_member::clock::now_ms;
 use precinto_ports::{NodePort, OfficerCall, codes};
 use precinto_protocol::{
     agreements::{
-        Agreement, AgreementPage, AgreementQuery, Asked, CONTRACT, Change, Grant, ListQuery, Party,
-        Share, Terms,
+        Agreement, AgreementPage, AgreementQuery, Asked, CONTRACT, Change, Grant, ListQuery,
+        Obstacle, Party, Share, Terms,
         annex::{ProposeWithAnnex, SignWithAnnex},
         binds_all, covering, granted,
     },
@@ -185,6 +190,11 @@ pub(crate) struct AgreementAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false, example = json!(["/place"]))]
     shown_by_photos: Vec<&'static str>,
+    /// The withheld fields that other agreements in force share between two of the parties, by the
+    /// id of each such agreement. Absent if this agreement has ended.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(required = false, example = json!({"pool": ["/place"]}))]
+    shared_elsewhere: BTreeMap<String, BTreeSet<String>>,
     /// The differences from the agreement that this one replaces; absent if it replaces none.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes: Option<Vec<TermChange>>,
@@ -227,6 +237,7 @@ impl AgreementAnswer {
         let unlisted_fields = |share: &Share| {
             (share.record_type.to_string(), also_withheld(share, &newest_share(share, annex)))
         };
+        let among_all = binds_all(all_agreements, &agreement, now_ms());
         AgreementAnswer {
             annex: annexes.digest(&agreement.id).map(|it| it.to_hex()),
             unknown_clauses: annexes.unknown_clauses(&agreement.id),
@@ -236,11 +247,14 @@ impl AgreementAnswer {
                 .iter()
                 .flat_map(|it| shown_by_photos(&newest_share(it, annex)))
                 .collect(),
+            shared_elsewhere: match among_all {
+                Err(Obstacle::Ended) => BTreeMap::new(),
+                _ => overlap::shared_elsewhere(&agreement, all_agreements, annexes, now_ms()),
+            },
             changes: replaced.map(|old| {
                 changes((old, annexes.clauses(&old.id)), &parties, (&agreement.terms, annex))
             }),
-            among_all: binds_all(all_agreements, &agreement, now_ms())
-                .map_or_else(|obstacle| obstacle.name(), |()| "in-force"),
+            among_all: among_all.map_or_else(|obstacle| obstacle.name(), |()| "in-force"),
             id: agreement.id,
             terms: TermsForm::new(agreement.terms, annex),
             parties: agreement.parties.into_iter().map(party_answer).collect(),

@@ -27,6 +27,10 @@ const MIN_NAME_CHARS: usize = 3;
 const CONNECTIVES: &str = "a at by from in inside of on the to al con de del dentro desde el en la \
                            para por un una com da do em na no o um uma au dans du le par sur une";
 
+/// The words for a seizure. Measures are not indexed, so beside the name of a drug or a place these
+/// words only say what the user is looking for. Each hit shows whether it is a seizure.
+const SEIZURE_WORDS: &str = "seizure seized incautacion decomiso apreensao apreensoes saisie";
+
 /// The words for each means of transport, with its mode of transport and its methods of
 /// concealment. The labels of the modes name only the ways, such as the road.
 const MEANS: [(&str, Option<&str>, &[&str]); 7] = [
@@ -118,7 +122,8 @@ fn add_words_and_names(text: &str, places: &PlaceNames, terms: &mut Terms) {
         remaining_words = &remaining_words[word_count..];
     }
     let has_names = plain_words.len() < words.len();
-    plain_words.retain(|it| !(has_names && is_connective(it)));
+    plain_words
+        .retain(|it| !(has_names && (is_connective(it) || has_noun(SEIZURE_WORDS, &fold(it)))));
     // A number may be one of these words, or all of them, as in `cocaína SBA 1234`.
     let add_each = |terms: &mut Terms| {
         for word in &plain_words {
@@ -237,7 +242,7 @@ mod tests {
         let found = "cocaína, cocaine, Cocaïne, Paraguay, paraguai, PY, UYMVD, Costa Rica, marítimo, \
                      drogas, En el equipo de frío, groupe frigorifique, bricks cocaína Paraguay, \
                      cocaína contêiner, cocaína em contêineres, refrigeração, buque, \
-                     cocaína en Montevideo, cocaína de Paraguay";
+                     cocaína en Montevideo, cocaína de Paraguay, apreensão de cocaína";
         let missed = "heroína, Brasil, py, BRSSZ, aéreo, equipaje, cocaína rice, cocaína caminhão, \
                       Santos, heroína contêiner";
         check(seizure, found, missed);
