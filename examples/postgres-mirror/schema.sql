@@ -159,19 +159,34 @@ WHERE standing = 'valid';
 -- docs/integrating/FEED.md. If it returns no row, ask the node.
 CREATE OR REPLACE FUNCTION aeo_lookup(own text[], head_office text[]) RETURNS SETOF aeo_standing
 LANGUAGE sql STABLE AS $$
-    WITH asked AS (
-        SELECT CASE
-            WHEN EXISTS (
-                SELECT FROM aeo_standing
-                WHERE tags && own AND (standing IN ('valid', 'suspended', 'unknown') OR withheld IS NOT false)
-            ) OR NOT EXISTS (SELECT FROM aeo_standing WHERE tags && head_office) THEN own
-            ELSE head_office
-        END AS tags
-    ), firm AS (
-        SELECT count(DISTINCT withheld IS TRUE) > 1 AS is_partly_withheld
-        FROM aeo_standing WHERE tags && (own || head_office)
+    WITH found AS (
+        SELECT s, tags && own AS is_own FROM aeo_standing s WHERE tags && (own || head_office)
+    ), excluded AS (
+        -- A head office covers a branch neither in a site's role, nor in the branch's own roles.
+        SELECT ARRAY[
+            'warehouse-keeper', 'port-operator', 'airport-operator', 'terminal-operator', 'bonded-premises', 'industrial-park'
+        ] || ARRAY(
+            SELECT unnest((s).roles) FROM found WHERE is_own AND (s).standing IN ('valid', 'suspended', 'unknown')
+        ) AS roles
+    ), reduced AS (
+        SELECT s, (
+            SELECT coalesce(jsonb_agg(jsonb_set(arrangement, '{roles}', (arrangement -> 'roles') - excluded.roles)), '[]')
+            FROM jsonb_array_elements((s).arrangements) AS arrangement
+            WHERE (arrangement -> 'roles') - excluded.roles <> '[]'
+        ) AS arrangements
+        FROM found, excluded
+        WHERE NOT is_own AND NOT (s).roles <@ excluded.roles
+            AND NOT EXISTS (SELECT FROM found WHERE is_own AND (s).withheld IS NULL)
+    ), chosen AS (
+        SELECT s FROM found WHERE is_own
+        UNION ALL
+        SELECT jsonb_populate_record(s, CASE
+            WHEN (s).eligible AND arrangements = '[]' THEN '{"eligible": false, "reason": "role-not-held", "arrangements": []}'
+            WHEN (s).eligible THEN jsonb_build_object('arrangements', arrangements)
+            ELSE '{}'
+        END) FROM reduced
     )
-    SELECT s.* FROM aeo_standing s, asked, firm WHERE s.tags && asked.tags AND NOT is_partly_withheld
+    SELECT (s).* FROM chosen WHERE (SELECT count(DISTINCT (s).withheld IS TRUE) FROM found) = 1
 $$;
 
 -- Control results of the own administration, and those that partners share: one row per record, as its

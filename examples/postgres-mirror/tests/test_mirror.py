@@ -299,6 +299,12 @@ def test_an_earlier_database_gets_the_statuses_that_no_recording_announces(
             uruguay.aeo.withdraw(change(88))
             shows("MI-88", "withdrawn", False, "withdrawn")
             assert found(head, []) == found(branch, head) == ["MI-86"]
+            uruguay.aeo.certify(form("MIRRORSITE", "MI-SITE", roles=["warehouse-keeper"]))
+            shows("MI-SITE", "valid", False, "role-not-recognized")
+            [[site]] = postgres.rows("SELECT tags FROM aeo_standing WHERE number = 'MI-SITE'")
+            assert found(site, head) == ["MI-86"], "a branch's warehouse leaves it the other roles"
+            assert found(alias, head) == ["MI-89"], "a branch's own role takes precedence"
+            assert postgres.rows("SELECT number FROM aeo_lookup('{}', %s)", site) == []
             run("br-rfb", "supervisor", "aeo", "withhold", "MI-88", "--reason", "security")
             eventually("the withheld branch has no head office", lambda: not found(branch, head))
             assert (found(alias, []), found(branch + alias, [])) == (["MI-89"], [])

@@ -13,7 +13,8 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 use precinto_register::{
-    CheckedEntry, Checker, Entry, LinkedTags, NameIndex, Register, RegisterState,
+    CheckedEntry, Checker, Entry, ExtendedWithholdings, LinkedTags, NameIndex, Register,
+    RegisterState,
 };
 use precinto_wire::ledger::{AsKnown, AsOf};
 
@@ -124,6 +125,8 @@ pub struct RegisterReader {
     pub names: Option<IndexGuard<NameIndex>>,
     /// The members that were removed from the channel, and the withholdings of benefits.
     pub removals: Removals,
+    /// This member's extensions of withholdings, and the namesakes of withheld operators.
+    pub extended: Arc<ExtendedWithholdings>,
     /// The learned links that `removals` takes into account.
     links: LearnedLinks,
     members: Vec<MemberId>,
@@ -147,7 +150,7 @@ impl RegisterReader {
             }
             _ => NameRequirement::Unneeded,
         };
-        let Snapshot { names, register, removals, links, .. } =
+        let Snapshot { names, register, removals, extended, links } =
             member.extender.snapshot(name_requirement).await?;
         let names = names.filter(|_| name_requirement != NameRequirement::Unneeded);
         Ok(RegisterReader {
@@ -158,6 +161,7 @@ impl RegisterReader {
             members,
             countries,
             removals,
+            extended,
             links,
         })
     }

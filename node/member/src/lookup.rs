@@ -3,8 +3,8 @@
 use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::{
-        self, Mra, PublicIdentifier, Scheme, StandingAuthorization, establishment::head_office,
-        verdict::Inquiry,
+        self, Mra, PublicIdentifier, Scheme, StandingAuthorization, SupplyChainRole,
+        establishment::head_office, verdict::Inquiry,
     },
     hash::Hash,
     proof::Removals,
@@ -58,6 +58,11 @@ pub struct IdentifierLookup {
     pub matched: Match,
     /// The matching tags. Empty if the identifier is unknown or ambiguous.
     pub found: Vec<TagMatch>,
+    /// For a branch, the tags of the establishment that does not decide: the branch or its head
+    /// office.
+    pub others: Vec<TagMatch>,
+    /// If the identifier is eligible, the other authorizations that are suspended or revoked.
+    pub suspended_or_revoked: Vec<StandingAuthorization>,
     /// The head office's identifier, if the requested identifier belongs to a branch that the head
     /// office's authorization covers.
     pub head_office: Option<String>,
@@ -72,15 +77,21 @@ pub struct IdentifierLookup {
 }
 
 impl IdentifierLookup {
-    /// Looks up an identifier, which the caller wrote as `text`.
+    /// Looks up an identifier, which the caller wrote as `text`. For a branch, `role` decides
+    /// whether its own authorizations apply, or those of its head office.
     pub async fn read(
         member: &Member,
         caller: &Login,
         (text, operator): (&str, &Operator),
-        party: &str,
+        (party, role): (&str, Option<SupplyChainRole>),
         requested_times: Option<aeo::AsOf>,
     ) -> Result<IdentifierLookup, NodeError> {
-        let inquiry_at = |as_of: AsKnown| Inquiry::new(party.into(), as_of.times());
+        let inquiry_at = |as_of: AsKnown| {
+            let mut inquiry = Inquiry::new(party.into(), as_of.times());
+            inquiry.role = role;
+            inquiry
+        };
+        let head_office = head_office(operator.scheme, &operator.identifier);
         let identify = |name_requirement| {
             let operators = std::slice::from_ref(operator);
             member.check(caller, name_requirement, requested_times, operators, |firms, it| {
@@ -88,19 +99,25 @@ impl IdentifierLookup {
             })
         };
         // Try without the name index first, because it may still be loading. That index covers the
-        // private records, so it is needed only if the ledger has no match.
+        // private records, so it is needed only if the ledger has no match, or may know only one of
+        // a branch and its head office.
         let mut outcome = identify(NameRequirement::Unneeded).await?;
-        if outcome.results[0].matched == Match::None && caller.may_read(RecordType::Aeo) {
+        let first = &outcome.results[0];
+        let is_incomplete = first.matched == Match::None
+            || (head_office.is_some() && first.other_subjects.is_empty());
+        if is_incomplete && caller.may_read(RecordType::Aeo) {
             // The name index must be locked before the register.
             drop(outcome);
             outcome = identify(NameRequirement::Required).await?;
         }
         let Checked { reader, results, as_of, .. } = outcome;
         let checked = &results[0];
-        let head_office = head_office(operator.scheme, &operator.identifier);
+        let matches = |subjects| tag_matches(&reader, checked, subjects, &inquiry_at(as_of));
         Ok(IdentifierLookup {
             matched: checked.matched,
-            found: tag_matches(&reader, checked, &inquiry_at(as_of)),
+            found: matches(&checked.subjects),
+            others: matches(&checked.other_subjects),
+            suspended_or_revoked: checked.suspended_or_revoked.clone(),
             head_office: head_office.filter(|_| checked.evidence.contains(&Part::Branch)),
             mras: reader.register.mras().to_vec(),
             height: as_of.as_of.height,
@@ -140,11 +157,12 @@ impl IdentifierLookup {
 fn tag_matches(
     reader: &RegisterReader,
     checked: &CheckedEntry,
+    subjects: &[(Hash, Option<(Scheme, String)>)],
     inquiry: &Inquiry,
 ) -> Vec<TagMatch> {
     let match_by_number = checked.verdict.as_ref().filter(|_| checked.matched == Match::Number);
     let mut matches = Vec::new();
-    for (tag, identifier) in checked.subjects.iter().cloned() {
+    for (tag, identifier) in subjects.iter().cloned() {
         let mut authorizations =
             reader.register.resolve_authorizations(tag, &inquiry.party, inquiry.as_of);
         authorizations

@@ -12,7 +12,7 @@ use crate::{
     notices::{handled::HandledResults, linker::FindingLinker, watching::WatchLists},
     spellings::Spellings,
     store::Siblings,
-    withholdings::{extender::Extender, grounds::Grounds},
+    withholdings::{announced::AnnouncedExtensions, extender::Extender, grounds::Grounds},
 };
 
 /// A member's decisions in one channel, and the ports that they need.
@@ -27,6 +27,8 @@ pub struct Member {
     pub grounds: Arc<Grounds>,
     /// Extends each withholding of benefits to the other operators of the same firm.
     pub extender: Arc<Extender>,
+    /// The extensions that were made together with their withholding.
+    pub announced: AnnouncedExtensions,
     /// Links findings to operators.
     pub findings: FindingLinker,
     /// The firms and containers that officers want stopped.
@@ -69,6 +71,7 @@ impl Member {
             extender,
             findings,
             lookouts,
+            announced: AnnouncedExtensions::new(store.clone()),
             handled: HandledResults::new(store.clone()),
             watch_lists: WatchLists::new(store.clone()),
             spellings: Spellings::new(siblings.clone()),

@@ -205,6 +205,8 @@ pub const CONTRACT_OUTDATED: &str = "contract-outdated";
 /// The node has extended a withholding of benefits to a linked operator, but the extension is not
 /// on the ledger. A proof would wrongly show that the operator is entitled to the benefits.
 pub const WITHHOLDING_NOT_RECORDED: &str = "withholding-not-recorded";
+/// A lifting would end another withholding than the one that the request names.
+pub const DECISION_CHANGED: &str = "decision-changed";
 /// The change is based on a version that is no longer the newest.
 pub const NOT_NEWEST: &str = "not-newest";
 /// The record has no earlier version that a correction has replaced.
@@ -352,6 +354,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info("already-withheld", 409, "Already withheld", "No action is needed. To withhold on other terms, lift the withholding first."),
     info("not-withheld", 409, "Not withheld", "`precinto aeo withholdings` lists the open withholdings. Only the member that withheld can lift."),
     info(WITHHOLDING_NOT_RECORDED, 409, "Withholding not recorded", "If the request has `known`, omit that. Otherwise a supervisor can withhold this operator too, for the same days. An aeo contract before release 0.6 records no extension by itself."),
+    info(DECISION_CHANGED, 409, "Decision changed", "Another supervisor has changed this withholding. Read the withholdings again."),
     info("no-arrangement", 409, "No arrangement", "No action is needed: without an accepted arrangement with its issuer, the operator gets no benefits from your member."),
     info("effective-before-grant", 422, "Effective before the grant", "Choose a time on or after the first day of validity. To cancel the authorization from its start, annul it."),
     info("effective-time-out-of-range", 422, "Effective time out of range", "Choose a time within a year of today. A withholding or its lifting cannot be in the future, and a lifting cannot precede its withholding."),

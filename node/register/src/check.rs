@@ -5,18 +5,24 @@
 //! authorization number, then the legal name. Every other part must match that operator, and can
 //! select among several candidates.
 
+mod branch;
 mod lookup;
 
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
-    aeo::{Scheme, Standing, StandingAuthorization, establishment::head_office, verdict::Inquiry},
+    aeo::{
+        Scheme, Standing, StandingAuthorization,
+        establishment::head_office,
+        verdict::{Coverage, Inquiry, Verdict, suspended_or_revoked},
+    },
     hash::Hash,
     identity::MemberId,
     proof::Removals,
 };
 use precinto_records::spelling::is_longer_than;
 
+use self::branch::OtherEstablishment;
 use crate::{
     CheckedEntry, Entry, Flaw, Grade, Match, NameIndex, NameQuery, OperatorDetails, Part, Readings,
     Register,
@@ -29,13 +35,16 @@ use crate::{
 /// identifier.
 const MAX_ENTRY_CHARS: usize = 600;
 
+/// A lookup tag, with its identifier if the entry supplied it.
+type Subject = (Hash, Option<(Scheme, String)>);
+
 /// The authorizations that one interpretation of an entry matches.
 #[derive(Clone)]
 pub(crate) struct Hit {
     matched: Match,
     part: Part,
     /// See [`CheckedEntry::subjects`].
-    subjects: Vec<(Hash, Option<(Scheme, String)>)>,
+    subjects: Vec<Subject>,
     /// The authorizations that the verdict considers.
     authorizations: Vec<StandingAuthorization>,
     /// Whether a check digit was added to find this hit. Such a hit is uncertain, because the
@@ -44,6 +53,8 @@ pub(crate) struct Hit {
     /// The identifiers which show that two lookup tags belong to one firm. They become
     /// [`CheckedEntry::linking_identifiers`].
     revealing: Vec<(Scheme, String)>,
+    /// Present if the entry is a branch, and its head office has authorizations.
+    other: Option<Box<OtherEstablishment>>,
 }
 
 impl Hit {
@@ -51,13 +62,20 @@ impl Hit {
         self.authorizations.iter().map(|it| it.authorization.operator).collect()
     }
 
+    /// Returns the authorizations of both establishments, if the entry is a branch.
+    fn all_authorizations(&self) -> impl Iterator<Item = &StandingAuthorization> {
+        self.authorizations.iter().chain(self.other.iter().flat_map(|it| &it.authorizations))
+    }
+
     fn is_among(&self, hits: &[Hit]) -> bool {
+        let operators =
+            BTreeSet::from_iter(self.all_authorizations().map(|it| it.authorization.operator));
         // This hit also matches if it has the successor of an annulled authorization in `hits`. A
         // successor is the authorization that replaces an annulled one. If an authorization was
         // annulled only because of a mistyped identifier, the firm might still use the old number.
         let has_successor = |old| has_successor(old, &self.authorizations);
         hits.iter().any(|hit| {
-            !hit.operators().is_disjoint(&self.operators())
+            hit.all_authorizations().any(|it| operators.contains(&it.authorization.operator))
                 || hit.authorizations.iter().any(has_successor)
         })
     }
@@ -132,7 +150,16 @@ impl Checker<'_> {
                 .unmatched_cell
                 .as_ref()
                 .is_none_or(|(_, readings)| readings.head_office_cnpj.is_none());
+        let unmatched = parts.unmatched_cell.as_ref();
+        let uncovering = unmatched.map(|(_, it)| self.head_office_authorizations(it, inquiry));
         let mut checked = self.resolve(parts, scheme, inquiry);
+        if checked.verdict.is_none() {
+            checked.set_head_office_only(uncovering.unwrap_or_default());
+            let candidates =
+                checked.other_authorizations.iter().map(|it| it.authorization.operator);
+            checked.withheld_candidates =
+                candidates.filter(|it| self.withholds(it, inquiry)).collect();
+        }
         checked.unreadable_country = country == Country::Unrecognized;
         let is_unresolved = matches!(checked.matched, Match::Similar | Match::Ambiguous);
         if is_only_name && is_unresolved && checked.conflicting_part.is_none() {
@@ -155,9 +182,23 @@ impl Checker<'_> {
         }
         let hits = self.lookup(&readings, inquiry);
         if hits.is_empty() {
-            return CheckedEntry::without_verdict(Match::None, Vec::new());
+            let mut checked = CheckedEntry::without_verdict(Match::None, Vec::new());
+            checked.set_head_office_only(self.head_office_authorizations(&readings, inquiry));
+            return checked;
         }
         self.decide(hits, Vec::new(), None, inquiry)
+    }
+
+    /// Checks the operator that has a lookup tag, by its own authorizations.
+    pub fn check_operator(&self, operator: Hash, inquiry: &Inquiry) -> CheckedEntry {
+        let hit = self.hit_for_operator((Match::Identifier, Part::Identifier), operator, inquiry);
+        self.decide(vec![hit], Vec::new(), None, inquiry)
+    }
+
+    /// Whether the inquiring party withholds the benefits of an operator.
+    fn withholds(&self, operator: &Hash, inquiry: &Inquiry) -> bool {
+        let entry = self.removals.withholdings().deciding(operator, &inquiry.party, inquiry.as_of);
+        entry.is_some_and(|it| it.decision.is_withheld)
     }
 
     /// Finds the operator that fits all parts of an entry.
@@ -336,7 +377,7 @@ impl Checker<'_> {
     }
 
     fn details<'s>(&'s self, hit: &'s Hit) -> impl Iterator<Item = &'s OperatorDetails> {
-        let all = hit.authorizations.iter().map(|it| &it.authorization);
+        let all = hit.all_authorizations().map(|it| &it.authorization);
         all.filter_map(|it| self.names?.details(&it.member, &it.number))
     }
 
@@ -433,16 +474,19 @@ impl Checker<'_> {
             let candidates = hits.into_iter().flat_map(|it| it.authorizations).collect();
             return CheckedEntry::without_verdict(Match::Ambiguous, candidates);
         }
-        let Hit { matched, part, subjects, authorizations, revealing, .. } = hits.swap_remove(0);
-        let tags = Vec::from_iter(subjects.iter().map(|it| it.0));
-        let verdict =
-            inquiry.verdict_for(&tags, &authorizations, self.register.mras(), self.removals);
+        let hit = hits.swap_remove(0);
+        let mut verdicts = self.verdicts_on(&hit, inquiry);
+        let covers = Coverage::of(&verdicts);
+        let verdict = verdicts.pop();
+        let Hit { matched, part, subjects, authorizations, revealing, other, .. } = hit;
+        let other = *other.unwrap_or_default();
         let mut other_authorizations = match matched {
             Match::Number => {
                 self.register.resolve_authorizations(subjects[0].0, &inquiry.party, inquiry.as_of)
             }
             _ => authorizations,
         };
+        other_authorizations.extend(other.authorizations);
         other_authorizations
             .retain(|it| verdict.as_ref().is_none_or(|verdict| verdict.authorization != *it));
         // Give no verdict if the authorization that decides the verdict has a different name than
@@ -460,8 +504,16 @@ impl Checker<'_> {
         evidence.push(part);
         evidence.sort();
         evidence.dedup();
+        let (lost, branch_subjects) = match verdict.as_ref().is_some_and(Verdict::is_due) {
+            true => (suspended_or_revoked(&other_authorizations), other.proof_subjects),
+            false => Default::default(),
+        };
         CheckedEntry {
             verdict,
+            covers,
+            suspended_or_revoked: lost,
+            branch_subjects,
+            other_subjects: other.subjects,
             subjects,
             evidence,
             linking_identifiers: revealing,

@@ -3,7 +3,11 @@
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
-    aeo::{Scheme, Standing, StandingAuthorization, verdict::Verdict},
+    aeo::{
+        Scheme, Standing, StandingAuthorization,
+        establishment::head_office,
+        verdict::{Coverage, Verdict},
+    },
     hash::Hash,
 };
 
@@ -87,6 +91,19 @@ pub struct CheckedEntry {
     /// The operator's other authorizations or, without a verdict, the candidates. Valid ones come
     /// first.
     pub other_authorizations: Vec<StandingAuthorization>,
+    /// The types and roles for which the entry is eligible.
+    pub covers: Vec<Coverage>,
+    /// For an eligible entry, the other authorizations that are suspended or revoked.
+    pub suspended_or_revoked: Vec<StandingAuthorization>,
+    /// For a branch without a verdict, its head office's authorizations, which do not cover it.
+    pub head_office_only: Vec<StandingAuthorization>,
+    /// The operators among the candidates whose benefits the party withholds.
+    pub withheld_candidates: BTreeSet<Hash>,
+    /// For a branch, the subjects of the establishment that does not decide the verdict: the branch
+    /// or its head office.
+    pub other_subjects: Vec<(Hash, Option<(Scheme, String)>)>,
+    /// For an eligible branch, the further subjects with which a proof shows what the yes covers.
+    pub branch_subjects: Vec<(Hash, Option<(Scheme, String)>)>,
     /// The lookup tags that the result is based on. Each has its identifier if the entry supplied
     /// it.
     pub subjects: Vec<(Hash, Option<(Scheme, String)>)>,
@@ -117,6 +134,12 @@ impl CheckedEntry {
             matched,
             verdict: None,
             other_authorizations: valid_first(others),
+            covers: Vec::new(),
+            suspended_or_revoked: Vec::new(),
+            head_office_only: Vec::new(),
+            withheld_candidates: BTreeSet::new(),
+            other_subjects: Vec::new(),
+            branch_subjects: Vec::new(),
             subjects: Vec::new(),
             linking_identifiers: Vec::new(),
             flaw: None,
@@ -125,6 +148,17 @@ impl CheckedEntry {
             unreadable_country: false,
             confirmable_name: None,
         }
+    }
+
+    /// Notes that a head office's authorizations do not cover the entry. The head office then
+    /// leaves the subjects, or a verifier that knows nothing of branches would call the entry
+    /// eligible.
+    pub(crate) fn set_head_office_only(&mut self, authorizations: Vec<StandingAuthorization>) {
+        if !authorizations.is_empty() {
+            self.subjects
+                .retain(|(_, it)| it.as_ref().and_then(|it| head_office(it.0, &it.1)).is_some());
+        }
+        self.head_office_only = valid_first(authorizations);
     }
 
     /// Returns the code of the reason why the entry is eligible or not.

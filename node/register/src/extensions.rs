@@ -13,6 +13,8 @@
 
 mod keys;
 mod missing;
+mod namesakes;
+mod overview;
 mod periods;
 mod search;
 
@@ -26,11 +28,16 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-pub use self::{keys::LinkedTags, periods::without_repetitions};
 use self::{
     keys::{Keys, Spellings},
-    periods::{Period, is_direct_withholding, withholding_at},
+    periods::{Period, end_ms, is_direct_withholding, withholding_at},
     search::{ReachedOperator, Search},
+};
+pub use self::{
+    keys::{LinkKind, LinkedTags},
+    namesakes::Namesake,
+    overview::{Extension, Overview},
+    periods::without_repetitions,
 };
 use crate::{Checker, NameIndex, Register};
 
@@ -44,6 +51,10 @@ pub struct ExtendedWithholdings {
     /// Maps each released operator to the operators that must be released with it, because their
     /// only link to the source goes through the released operator.
     pub dependent_releases: BTreeMap<Hash, BTreeSet<Hash>>,
+    /// The party's extensions, as its supervisors see them.
+    pub overview: Overview,
+    /// The operators that have the legal name of a withheld operator.
+    pub namesakes: Vec<Namesake>,
 }
 
 /// The revisions of the register, of its arrangements and of the names.
@@ -114,6 +125,7 @@ impl Extensions {
         let mut search = Search::new(register, keys, &periods, recorded);
         let mut withholdings = Withholdings::clone(recorded);
         let mut dependent_releases = BTreeMap::<_, BTreeSet<_>>::new();
+        let mut reports = Vec::new();
         for period in &periods {
             if withholdings
                 .implied_for(&period.start.decision.operator)
@@ -121,11 +133,15 @@ impl Extensions {
             {
                 continue;
             }
-            for ReachedOperator { operator, known_ms, releases } in
+            for ReachedOperator { operator, known_ms, releases, link } in
                 search.reachable_operators(period)
             {
                 if accepted_arrangement_id(register, party, &operator).is_some() {
-                    withholdings.imply(period.implied_for(operator, known_ms, &releases));
+                    let implied = period.implied_for(operator, known_ms, &releases);
+                    if !implied.is_empty() {
+                        reports.push((operator, extension(period, end_ms(&implied), Some(link))));
+                    }
+                    withholdings.imply(implied);
                 }
                 if let Some(release) = releases.last()
                     && awaits_release(recorded.log(&operator, party), period, release)
@@ -137,11 +153,19 @@ impl Extensions {
                 }
             }
         }
+        let recorded_extensions = periods.iter().filter(|it| it.start.decision.is_automatic());
+        reports.extend(
+            recorded_extensions
+                .map(|it| (it.start.decision.operator, extension(it, it.end_ms(), None))),
+        );
         let missing = missing::calls(&withholdings, register, party);
+        let namesakes = namesakes::find(checker, party, &periods, &withholdings);
         let extended = Arc::new(ExtendedWithholdings {
             withholdings: Arc::new(withholdings),
             missing,
             dependent_releases,
+            overview: Overview::new(reports),
+            namesakes,
         });
         self.cached = Some(CachedResult {
             revisions: revisions(register, checker.names),
@@ -149,6 +173,16 @@ impl Extensions {
             extended: extended.clone(),
         });
         extended
+    }
+}
+
+fn extension(period: &Period<'_>, until_ms: u64, link: Option<(Hash, LinkKind)>) -> Extension {
+    Extension {
+        source: period.source,
+        decided_ms: period.decided_ms,
+        since_ms: period.start.decision.effective_ms,
+        until_ms: Some(until_ms).filter(|it| *it < u64::MAX),
+        link,
     }
 }
 

@@ -16,7 +16,10 @@
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
-    aeo::{Authorization, Scheme},
+    aeo::{
+        Authorization, Scheme,
+        establishment::{CNPJ_ROOT_CHARS, of_establishment},
+    },
     hash::Hash,
 };
 use precinto_records::firm::{canonical, equivalent_identifiers};
@@ -99,6 +102,40 @@ impl Checker<'_> {
             .iter()
             .map(move |(scheme, value)| self.firm(*scheme, value, party))
             .chain(firms_with_name)
+    }
+
+    /// Returns the lookup tags of a firm and of its branches. A [`Firm`] has only the branches from
+    /// which it was resolved, because no link leads from a head office to a branch.
+    pub fn tags_with_branches(&self, firm: &Firm, party: &str) -> BTreeSet<Hash> {
+        let mut tags = firm.tags.clone();
+        let cnpjs = firm.identifiers.iter().filter(|(scheme, _)| *scheme == Scheme::BrCnpj);
+        for root in cnpjs.filter_map(|(_, it)| it.get(..CNPJ_ROOT_CHARS)) {
+            // The ledger may have only a branch's tag, so try every numbered establishment. One
+            // with letters is found only if the node knows its identifier.
+            let numbered = (2..10_000).filter_map(|it| of_establishment(root, &format!("{it:04}")));
+            let known = self.register.entries.iter().flat_map(|entry| {
+                let (member, number) = entry.key();
+                let record = self.names.and_then(|it| it.details(member, number));
+                let listed = record.into_iter().flat_map(|it| &it.identifiers);
+                entry.published_identifiers().map(|(it, _)| it).chain(listed)
+            });
+            let known = known.filter_map(|it| match it.scheme.parse() {
+                Ok(Scheme::BrCnpj) => Some(&*it.value),
+                Ok(Scheme::Tin) => it.value.strip_prefix("BR"),
+                _ => None,
+            });
+            for cnpj in numbered.chain(known.filter(|it| it.starts_with(root)).map(str::to_owned)) {
+                let spellings = [(Scheme::Tin, format!("BR{cnpj}")), (Scheme::BrCnpj, cnpj)];
+                for (scheme, value) in spellings {
+                    if self.register.is_known_tag(&(self.tag)(scheme, &value))
+                        || !self.records_with_identifier(scheme, &value).is_empty()
+                    {
+                        tags.extend(self.firm(scheme, &value, party).tags);
+                    }
+                }
+            }
+        }
+        tags
     }
 
     /// Returns the authorizations to show when a user searches for an identifier. Those issued

@@ -50,7 +50,10 @@ pub use checked::{CheckedEntry, Match, Part};
 pub use confirmed::ConfirmableName;
 pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
-pub use extensions::{ExtendedWithholdings, Extensions, LinkedTags, without_repetitions};
+pub use extensions::{
+    ExtendedWithholdings, Extension, Extensions, LinkKind, LinkedTags, Namesake, Overview,
+    without_repetitions,
+};
 pub use findings::{
     ALERT_PURPOSES, Absence, Audience, Concern, Finding, FindingKey, FindingLinks, FindingMatch,
     Findings, Holder, LinkedFinding, LookoutTargets, Measure, NOTIFICATION_PERIOD_MS,

@@ -7,7 +7,7 @@ use crate::{
     authorizations::{AuthorizationRow, DecisionAnswer},
     findings::{FindingGaps, FindingNotice, ResultNotice},
     ledger::{AsOf, LoadProgress},
-    withholdings::WithholdingRow,
+    withholdings::{NamesakeNotice, WithholdingRow},
 };
 
 /// The changes that the caller has not dismissed.
@@ -38,7 +38,8 @@ pub struct ChangesAnswer {
     #[schema(required = false)]
     pub total_withholdings: usize,
     /// For a supervisor: the operators to which the node has extended one of the member's
-    /// withholdings, the newest first. Dismiss an entry by naming it in `withholdings`.
+    /// withholdings, the newest first. An extension that was made together with its withholding is
+    /// not listed. Dismiss an entry by naming it in `withholdings`.
     #[serde(default)]
     #[schema(required = false)]
     pub extensions: Vec<WithholdingRow>,
@@ -46,6 +47,15 @@ pub struct ChangesAnswer {
     #[serde(default)]
     #[schema(required = false)]
     pub total_extensions: usize,
+    /// For a supervisor: the partners' operators that have the legal name of an operator whose
+    /// benefits this member withholds, the newest first.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub namesakes: Vec<NamesakeNotice>,
+    /// Number of namesakes, including those beyond `limit`.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub total_namesakes: usize,
     /// The member's sharing agreements that a partner has suspended or left in the last 90 days.
     #[serde(default)]
     #[schema(required = false)]

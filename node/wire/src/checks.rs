@@ -119,11 +119,44 @@ pub struct CheckedAnswer {
     /// unless the entry names exactly one operator.
     pub authorization: Option<AuthorizationRow>,
     /// The operator's other authorizations, or the candidates for a similar or ambiguous entry: up
-    /// to 10, valid ones first.
+    /// to 10, valid ones first. For a branch, this list covers the branch and its head office.
     pub others: Vec<AuthorizationRow>,
+    /// The types and roles for which the entry is eligible, by authorization. If the request has a
+    /// type or a role, only that one is listed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub covers: Vec<Coverage>,
+    /// For an eligible entry, the other authorizations that are suspended or revoked. For a branch,
+    /// this list covers the branch and its head office.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub suspended_or_revoked: Vec<AuthorizationRow>,
+    /// For a branch without a decision, the authorizations of its head office. They do not cover
+    /// the branch, for example because they are those of a warehouse.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub head_office_only: Vec<AuthorizationRow>,
+    /// The lookup tags of the candidates in `others` whose benefits this member withholds.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub withheld_candidates: Vec<String>,
     /// The reason why the entry is invalid. With the match `none`, the reason why it may be
     /// mistyped.
     pub flaw: Option<FlawAnswer>,
+}
+
+/// The types and roles for which one authorization is eligible. Each type is eligible in each role.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = EligibilityCoverage)]
+pub struct Coverage {
+    /// Id of the member that granted the authorization.
+    pub member: String,
+    /// Authorization number.
+    pub number: String,
+    /// The eligible AEO types.
+    pub types: Vec<String>,
+    /// The eligible supply chain roles.
+    pub roles: Vec<String>,
 }
 
 /// The reason why a text that looks like an identifier is invalid.

@@ -21,8 +21,7 @@ pub struct WithholdingForm {
     /// and others.
     #[schema(example = "security")]
     pub class: String,
-    /// The member's own reference for its decision: up to 64 letters, digits, dots, slashes and
-    /// hyphens.
+    /// The member's own reference for its decision: one line of up to 64 characters.
     #[serde(default)]
     pub reference: String,
     /// Id of the member's own control result on which the decision rests. The result must name the
@@ -31,6 +30,12 @@ pub struct WithholdingForm {
     /// Effective time, up to 366 days ago: a date (its first millisecond in UTC) or an RFC 3339
     /// time. Default: now. When an extension is lifted, the default is the extension's start.
     pub effective: Option<String>,
+    /// For a lifting: the lookup tag of the operator whose withholding is meant. That is this
+    /// operator's own tag to lift its withholding, and the source's tag to release it from an
+    /// extension. The node refuses with `decision-changed` if the lifting would end another
+    /// withholding, for example because a colleague was faster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ends: Option<String>,
 }
 
 /// A party's decision on one operator's benefits at its own border.
@@ -126,10 +131,48 @@ pub struct WithholdingRow {
     /// An authorization of the operator that `extends` refers to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<WithheldAuthorization>,
+    /// For this member's withholding that is in force: a key that all withheld operators of one
+    /// firm share. The key can change with any decision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub firm: Option<String>,
+    /// For this member's decisions: the withholdings of other operators that cover this operator,
+    /// or have covered it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub extensions: Vec<ExtensionAnswer>,
     /// Always empty. A withholding extends to the firm's other identifiers, so it leaves none of
     /// the firm's authorizations uncovered.
     #[schema(deprecated)]
     pub uncovered: Vec<WithheldAuthorization>,
+}
+
+/// The extension of one withholding to a linked operator.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ExtensionAnswer {
+    /// An authorization of the operator whose benefits a supervisor withheld.
+    pub source: WithheldAuthorization,
+    /// Effective time, Unix time in milliseconds.
+    pub effective_ms: u64,
+    /// End of the extension, Unix time in milliseconds; absent while it is in force.
+    pub until_ms: Option<u64>,
+    /// The reason for the link: `branch` (establishments of one company), `tin` (a tax number and
+    /// its TIN), `alias`, `record` (an `aeo` record lists both identifiers), `correction` (an
+    /// annulled authorization and its successor) or `earlier-extension`. Absent if the node no
+    /// longer knows the link.
+    pub link: Option<String>,
+    /// An authorization of the operator to which `link` leads, unless that is the source.
+    pub through: Option<WithheldAuthorization>,
+}
+
+/// An operator that has the legal name of a withheld operator. Equal names link nothing, so this
+/// operator keeps its benefits until a supervisor withholds them.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct NamesakeNotice {
+    /// An authorization of the operator.
+    pub authorization: WithheldAuthorization,
+    /// An authorization of the withheld operator.
+    pub withheld: WithheldAuthorization,
 }
 
 /// A page of withholdings.

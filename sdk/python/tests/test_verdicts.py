@@ -13,13 +13,14 @@ import subprocess
 import tarfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from dataclasses import asdict
 from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from network import CONTRACTS, ROOT, Network, eventually
 from precinto.verify import Trust, verify, verify_list
-from verdict_story import BACKDATED, ISSUER, PARTY, PAST, TERMS, Account, Story, cnpj, form_of
+from verdict_story import BACKDATED, ISSUER, PARTY, PAST, ROLES, TERMS, Account, Story, cnpj, form_of
 
 SEEDS = sorted({108, *range(int(os.environ.get("VERDICT_SEEDS", "4")))})
 """In story 108, an identifier leads to a withheld operator, and to one whose TIN was released."""
@@ -36,9 +37,12 @@ TYPESCRIPT = """
 import { readFileSync } from "node:fs";
 import { readTrust, verify, verifyList } from "%s/sdk/typescript/src/index.ts";
 const trust = readTrust(readFileSync("trust"));
+const covered = ({ covers = [] }) =>
+  covers.flatMap(({ number, roles }) => roles.map((it) => number + ":" + it));
+const summary = (it) => [it.reason, ...covered(it).sort()].join(" ");
 const reasons = async (name, file = readFileSync(name)) =>
   name.startsWith("list")
-    ? (await verifyList(file, trust)).rows.map((it) => it.reason)
+    ? (await verifyList(file, trust)).rows.map(summary)
     : [verify(file, trust).answer.result];
 Promise.all(process.argv.slice(2).map((it) => reasons(it))).then((it) => console.log(JSON.stringify(it)));
 """
@@ -77,6 +81,15 @@ def manuals_lookup():
     return names["authorizations"]
 
 
+def covered(row):
+    """Returns the eligible pairs of a number and a role in a row of the node or of a verifier."""
+    return {(it["number"], role) for it in row.get("covers", []) for role in it["roles"]}
+
+
+def summary(row):
+    return " ".join([row["reason"], *sorted(map(":".join, covered(row)))])
+
+
 class Routes:
     """Asks every route of the party's node, and compares the answers."""
 
@@ -95,6 +108,8 @@ class Routes:
         self.refused = {}
         """The questions of each story that a recorded entry made ineligible at the last step."""
         self.extensions = set()
+        self.branch_answers = set()
+        """For each modelled answer: whether a head office did not cover it, and whether one decided it."""
         self.can_record = False
         """Whether the channel has a contract that records extensions."""
         self.failures = {}
@@ -158,13 +173,24 @@ class Routes:
             self.compare_number(number, row, time, is_past)
         is_recorded = not any(it.get("withheld", {}).get("unrecorded") for it in rows)
         self.extensions |= {is_recorded for it in rows if "extends" in it.get("withheld", {})}
-        declared = self.declared(story.identifiers, time)
+        role = story.role_random.choice(ROLES)
+        asked = {"entries": entries[len(numbers) :], "date": time, "role": role}
+        rows_in_role = self.party.post("aeo/check", asked)["rows"]
+        is_recorded = is_recorded and not any(
+            it.get("withheld", {}).get("unrecorded") for it in rows_in_role
+        )
+        # A declaration has no role for a warehouse.
+        if role != "warehouse-keeper":
+            declared = self.declared(story.identifiers, role, time)
+            assert list(map(summary, declared)) == list(map(summary, rows_in_role)), role
         lookups = self.party.post("aeo/tags", {"identifiers": list(map(form_of, story.identifiers))})
-        for identifier, row, result, lookup in zip(
-            story.identifiers, rows[len(numbers) :], declared, lookups["lookups"], strict=True
+        for identifier, row, row_in_role, lookup in zip(
+            story.identifiers, rows[len(numbers) :], rows_in_role, lookups["lookups"], strict=True
         ):
-            assert (result["eligible"], result["reason"]) == (row["eligible"], row["reason"]), identifier
-            self.compare_identifier(identifier, row, time, is_recorded)
+            assert covered(row_in_role) == {it for it in covered(row) if it[1] == role}, (identifier, role)
+            assert row["eligible"] == bool(covered(row)), identifier
+            self.compare_benefit(identifier, row_in_role, {"role": role, "date": time}, is_recorded)
+            self.compare_identifier(identifier, row, time)
             # An identifier may be withheld although its authorization is not, but never the reverse.
             if deciding := by_number.get(row.get("authorization", {}).get("number")):
                 tags = lookup["own"] + lookup["head_office"] + [it["operator"] for it in row["others"]]
@@ -173,7 +199,10 @@ class Routes:
             assert not (identifier in withheld and row["eligible"]), identifier
             if not is_past:
                 self.compare_copy(identifier, lookup, row)
-        self.prove(story, rows, time)
+                self.compare_model(story, identifier, row, withheld)
+        self.prove_list(story, rows, {"date": time})
+        self.prove_list(story, rows_in_role, {"date": time, "role": role})
+        self.prove_benefit(story, rows_in_role, {"date": time, "role": role})
         kept = (
             it
             for it, row in by_number.items()
@@ -189,13 +218,29 @@ class Routes:
             rows = (it["authorization"] for it in self.copy.values())
             assert any("withheld" in it and tags & set(it["tags"]) for it in rows), identifier
         else:
-            is_eligible = any(it["eligible"] for it in found)
-            assert is_eligible == (row["eligible"] and row["match"] == "identifier"), identifier
+            pairs = {
+                (it["number"], role)
+                for it in found
+                for each in it["arrangements"]
+                for role in each["roles"]
+            }
+            assert pairs == (covered(row) if row["match"] == "identifier" else set()), identifier
+            assert any(it["eligible"] for it in found) == bool(pairs), identifier
 
-    def declared(self, identifiers, time):
-        operators = (
-            {"role": "exporter", "scheme": scheme, "value": value} for scheme, value in identifiers
-        )
+    def compare_model(self, story, identifier, row, withheld):
+        """A yes covers the model's roles, and no role is missing unless the party withholds an operator."""
+        if row["match"] == "other-identifier":
+            return
+        pairs, lost = story.expected(identifier)
+        self.branch_answers.add((bool(row.get("head_office_only")), "branch" in row.get("evidence", [])))
+        assert covered(row) <= pairs, identifier
+        if not withheld & story.related(identifier):
+            assert covered(row) == pairs, identifier
+            named = {it["number"] for it in row.get("suspended_or_revoked", [])}
+            assert named == (lost if pairs else set()), identifier
+
+    def declared(self, identifiers, role, time):
+        operators = ({"role": role, "scheme": scheme, "value": value} for scheme, value in identifiers)
         declarations = [{**DECLARATION, "accepted": time, "operators": [it]} for it in operators]
         answer = self.party.post("aeo/eligibility", {"declarations": declarations})
         return [it["operators"][0]["result"] for it in answer["declarations"]]
@@ -212,12 +257,17 @@ class Routes:
             item = self.copy[f"authorization/{ISSUER}/{number}"]["authorization"]
             assert (item["reason"], item.get("withheld")) == verdict, number
 
-    def compare_identifier(self, identifier, row, time, is_recorded):
-        question = {**BENEFIT, **form_of(identifier), "date": time}
+    def compare_benefit(self, identifier, row, asked, is_recorded):
+        question = {**BENEFIT, **form_of(identifier), **asked}
         reason = row["reason"] if "authorization" in row else "unknown-operator"
-        assert self.party.get("aeo/benefit", **question)["reason"] == reason, identifier
+        answer = self.party.get("aeo/benefit", **question)
+        assert answer["reason"] == reason, question
+        named = [[it["number"] for it in of.get("suspended_or_revoked", [])] for of in (answer, row)]
+        assert named[0] == named[1], question
         if is_recorded and row["match"] == "identifier":
-            assert self.issuer.get("aeo/benefit", **question)["reason"] == reason, identifier
+            assert self.issuer.get("aeo/benefit", **question)["reason"] == reason, question
+
+    def compare_identifier(self, identifier, row, time):
         shown = self.party.get("aeo/operators/{}/{}".format(*identifier), effective=time)
         shown = {it["number"]: it for operator in shown["operators"] for it in operator["authorizations"]}
         found = [row["authorization"], *row["others"]] if "authorization" in row else []
@@ -225,20 +275,24 @@ class Routes:
         if row["reason"] == "withheld":
             assert any(it.get("withheld_by") for it in shown.values()), identifier
 
-    def prove(self, story, rows, time):
+    def prove_list(self, story, rows, asked):
         """A proof gives the node's verdict. The node refuses one only if the ledger lacks an extension."""
         is_recorded = [not it.get("withheld", {}).get("unrecorded") for it in rows]
         provable = [
             it for it, kept in zip(rows, is_recorded, strict=True) if kept and "authorization" in it
         ]
         if provable:
-            form = {"entries": [it["entry"] for it in provable], "date": time}
+            form = {"entries": [it["entry"] for it in provable], **asked}
             file = self.party.checked(self.party.proof("POST", "aeo/check/proof", json=form)).content
-            reasons = [it["reason"] for it in provable]
-            assert [it.reason for it in verify_list(file, self.trust).rows] == reasons
-            self.keep("list", story, file, reasons)
+            proven = [asdict(it) for it in verify_list(file, self.trust).rows]
+            for row, result in zip(provable, proven, strict=True):
+                assert summary(result) == summary(row), (row["entry"], asked)
+                assert result["authorization"]["number"] == row["authorization"]["number"], row["entry"]
+            self.keep("list", story, file, list(map(summary, provable)))
+
+    def prove_benefit(self, story, rows, asked):
         at = story.random.randrange(-len(story.identifiers), 0)
-        query = {**BENEFIT, **form_of(story.identifiers[at]), "date": time}
+        query = {**BENEFIT, **form_of(story.identifiers[at]), **asked}
         response = self.party.proof("GET", "aeo/benefit/proof", params=query)
         if response.is_success:
             reason = rows[at]["reason"] if "authorization" in rows[at] else "unknown-operator"
@@ -251,9 +305,12 @@ class Routes:
             )
 
     def keep(self, kind, story, file, reasons):
-        """Saves a story's proof of each step for the other verifiers, if it concerns a withholding."""
-        if "withheld" in reasons:
+        """Saves a story's proof of each step for the other verifiers, if a row is withheld or eligible."""
+        if any(it.startswith(("withheld", "due ")) for it in reasons):
+            # The list without a role comes first, and shows more.
             name = f"{kind}-{story.seed}-{len(story.log)}"
+            if name in self.proofs and len(reasons) < len(self.proofs[name]):
+                return
             (self.directory / name).write_bytes(file)
             self.proofs[name] = reasons
 
@@ -261,7 +318,12 @@ class Routes:
 @pytest.mark.network
 def test_every_route_gives_one_verdict_whatever_the_issuer_does(network, tmp_path):
     parties = f"--party {ISSUER} --party {PARTY} --from 2020-01-01"
-    run(network, ISSUER, "supervisor", f"aeo mra propose south {parties} --types AEOS --roles exporter")
+    run(
+        network,
+        ISSUER,
+        "supervisor",
+        f"aeo mra propose south {parties} --types AEOS --roles {'+'.join(ROLES)}",
+    )
     run(network, PARTY, "supervisor", "aeo mra accept south")
     shared = "--share aeo --purpose mutual-recognition"
     run(network, ISSUER, "supervisor", f"agreement propose data {parties} {shared}")
@@ -292,6 +354,7 @@ def test_every_route_gives_one_verdict_whatever_the_issuer_does(network, tmp_pat
             assert stories, "\n\n".join(routes.failures.values())
         assert not routes.failures, "\n\n".join(routes.failures.values())
         assert routes.extensions == {False, True}, "the stories had recorded and unrecorded extensions"
+        assert len(routes.branch_answers) == 3, "head offices covered some branches, and not others"
         assert not any(
             it.get("unrecorded") for it in accounts[2].get("aeo/withholdings", limit=1000)["withholdings"]
         )
@@ -365,6 +428,6 @@ def verify_elsewhere(network, routes, pool):
     def reasons(name):
         done = network.run("verify", str(directory / name), "--trust", str(directory / "trust"), "--json")
         proven = json.loads(done.stdout)
-        return [it["reason"] for it in proven["proves"][0].get("rows") or [proven["answer"]]]
+        return [summary(it) for it in proven["proves"][0].get("rows") or [proven["answer"]]]
 
     assert list(pool.map(reasons, routes.proofs)) == list(routes.proofs.values())

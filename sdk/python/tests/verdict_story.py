@@ -16,6 +16,8 @@ from network import eventually
 ISSUER = "uy-dna"
 PARTY = "br-rfb"
 TERMS = {"types": ["AEOS"], "roles": ["exporter"], "valid_from": "2020-01-01"}
+ROLES = ["exporter", "importer", "warehouse-keeper"]
+"""The roles that the arrangement recognizes. The last belongs to a site."""
 NOW = datetime.now(UTC).replace(microsecond=0)
 PAST = NOW - timedelta(days=5)
 BACKDATED = NOW - timedelta(days=10)
@@ -85,6 +87,7 @@ def form_of(identifier):
 class Granted:
     holder: tuple[str, str]
     is_published: bool
+    roles: list[str]
     status: str = "valid"
     record: str | None = None
     name: str | None = None
@@ -104,6 +107,8 @@ class Story:
         self.identifiers = [("br-cnpj", cnpj(root, it)) for root in (first, first + 1) for it in (1, 2)]
         self.identifiers += [("tin", f"BR{cnpj(first, 1)}"), self.duns]
         self.granted = {}
+        # Roles have their own generator, so that a seed's acts do not depend on them.
+        self.role_random = random.Random(-seed - 1)
         self.aliases = {}
         """The step at which each pair of an alias and an operator was retired, or `None`."""
         self.decided = {}
@@ -137,9 +142,12 @@ class Story:
         holder = self.pick(self.identifiers)
         publish = self.random.random() < 0.5
         form = {**form_of(holder), **TERMS, "number": number, "consent": True, "publish": publish}
-        self.officer.commit("aeo/authorizations", **form)
-        self.granted[number] = Granted(holder, publish)
-        return f"certify {number} {holder} {publish=}"
+        roles = self.role_random.sample([*ROLES, "carrier"], self.role_random.choice([1, 1, 2, 3]))
+        # With only a role that the arrangement lacks, no reason would depend on a withholding.
+        roles = roles if set(roles) & set(ROLES) else ["warehouse-keeper"]
+        self.officer.commit("aeo/authorizations", **form | {"roles": roles})
+        self.granted[number] = Granted(holder, publish, roles)
+        return f"certify {number} {holder} {publish=} {roles}"
 
     def end(self, number, action):
         done = self.officer.commit(f"aeo/authorizations/{action}", number=number, **{"class": "security"})
@@ -225,6 +233,38 @@ class Story:
             self.released.add((holder, self.granted[of_source].holder))
             self.last_release = (self.granted[of_source].holder, source)
         return f"lift {number} {dated}"
+
+    def reached(self, identifier):
+        """Returns the authorizations to which an identifier or its TIN leads, directly or as an alias."""
+        scheme, value = identifier
+        number = value.removeprefix("BR")
+        spellings = {identifier} if scheme == "duns" else {("br-cnpj", number), ("tin", f"BR{number}")}
+        holders = spellings | {
+            of for (it, of), end in self.aliases.items() if it in spellings and end is None
+        }
+        return {number: it for number, it in self.granted.items() if it.holder in holders}
+
+    def related(self, identifier):
+        """Returns the operators whose withholding can affect the answer for an identifier."""
+        return {it.holder for spelling in company(identifier) for it in self.reached(spelling).values()}
+
+    def expected(self, identifier):
+        """Returns the eligible pairs of a number and a role, and the numbers that a yes must name."""
+        own = self.reached(identifier)
+        is_branch = identifier[0] == "br-cnpj" and identifier[1][8:12] != "0001"
+        head = self.reached(("br-cnpj", cnpj(int(identifier[1][:8]), 1))) if is_branch else {}
+        taken = {role for it in own.values() if it.status in ("valid", "suspended") for role in it.roles}
+        company_roles = {"exporter", "importer"} - taken
+        pairs = {
+            (number, role)
+            for found, roles in ((own, set(ROLES)), (head, company_roles))
+            for number, it in found.items()
+            for role in roles.intersection(it.roles)
+            if it.status == "valid"
+        }
+        return pairs, {
+            number for number, it in (own | head).items() if it.status in ("suspended", "revoke")
+        }
 
     def keys(self, holder, since, freed):
         aliases = {it: end for (it, of), end in self.aliases.items() if of == holder}

@@ -267,8 +267,8 @@ export function evaluate(
   authorization: Authorization | null,
   query: ResolvedQuery,
   withholdingLogs: Withholding[][],
+  status = authorization?.standing(query.effectiveMs, query.knownMs) ?? null,
 ): Eligibility | undefined {
-  const status = authorization?.standing(query.effectiveMs, query.knownMs) ?? null;
   const { types, roles } = status?.terms ?? mra;
   const startOrRefusal = arrangementStart(mra, pair, query);
   const decision = authorization

@@ -13,6 +13,7 @@ import { arrangements } from "./arrangement.js";
 import {
   acceptedMs,
   type BenefitReason,
+  type Eligibility,
   evaluate,
   withholdingLogsFor,
   indexByLookupTag,
@@ -21,6 +22,15 @@ import {
 } from "./benefit.js";
 import type { Proven } from "./bundle.js";
 import { compare, equal, utf8 } from "./bytes.js";
+import {
+  type Coverage,
+  distinctSorted,
+  isBranch,
+  type Lost,
+  type Recorded,
+  reducedForBranch,
+  suspendedOrRevoked,
+} from "./coverage.js";
 import { type Holder, holderOf, type Identifier, matchesDisclosed } from "./details.js";
 import { matchesNumber, matchesIdentifier } from "./spelling.js";
 import { stateKey } from "./state.js";
@@ -78,6 +88,10 @@ export interface ProvenRow {
   identifiers: Identifier[];
   /** The party's decision, if the reason is "withheld". */
   withheld?: Withholding;
+  /** If the reason is "due": the types and roles for which the row is eligible. */
+  covers?: Coverage[];
+  /** If the reason is "due": the operator's other authorizations that are suspended or revoked. */
+  suspendedOrRevoked?: Lost[];
 }
 
 export const ROW_OUTCOMES = ["eligible", "untied", "ineligible", "unproven"] as const;
@@ -91,9 +105,9 @@ export function rowOutcome({ proven, reason, tie }: ProvenRow): (typeof ROW_OUTC
   return tie ? "eligible" : "untied";
 }
 
-interface Candidate {
-  authorization: Authorization;
-  status: Standing;
+interface Candidate extends Recorded {
+  /** The result under each arrangement with the issuer. */
+  results: Eligibility[];
   reason: RowReason;
 }
 
@@ -169,44 +183,57 @@ export function rowDecider(
     );
   }
 
-  function reasonOf(authorization: Authorization, withholdingLogs: Withholding[][]): RowReason {
-    if (authorization.member === party) return "own-authorization";
-    return knownArrangements
+  function candidateOf(recorded: Recorded, withholdingLogs: Withholding[][]): Candidate {
+    const { authorization, status } = recorded;
+    if (authorization.member === party) return { ...recorded, results: [], reason: "own-authorization" };
+    const results = knownArrangements
       .filter((mra) => mra.parties.includes(authorization.member))
       .flatMap(
-        (mra): RowReason[] | RowReason =>
-          evaluate(mra, [party, authorization.member], authorization, query, withholdingLogs)?.reason ?? [],
-      )
+        (mra) =>
+          evaluate(mra, [party, authorization.member], authorization, query, withholdingLogs, status) ?? [],
+      );
+    const reason = results
+      .map((it): RowReason => it.reason)
       .reduce((best, it) => (rank(it) > rank(best) ? it : best), "no-arrangement");
+    return { ...recorded, results, reason };
   }
+
+  const recordedFor = (subjects: Row["subjects"]): Recorded[] =>
+    subjects
+      .flatMap((it) => resolveTag(it.tag) ?? [])
+      .flatMap((authorization) => {
+        const status = authorization.standing(effectiveMs, knownMs);
+        return status ? [{ authorization, status }] : [];
+      });
 
   return (row) => {
     const { entry, match, subjects, only } = row;
     const emptyResult = { entry, match, authorization: null, holder: null, tie: null, identifiers: [] };
     if (subjects.length === 0) return { ...emptyResult, proven: false, reason: "not-identified" };
     const resolvedBySubject = subjects.map((it) => resolveTag(it.tag));
-    const recorded = resolvedBySubject
-      .flatMap((it) => it ?? [])
-      .filter((it) => !only || (it.member === only[0] && it.number === only[1]))
-      .flatMap((authorization) => {
-        const status = authorization.standing(effectiveMs, knownMs);
-        return status ? [{ authorization, status }] : [];
-      });
+    // Beside a branch, any other subject is the branch's head office.
+    const branches = subjects.filter((it) => isBranch(it.identifier));
+    const ownSubjects = branches.length > 0 ? branches : subjects;
+    const headSubjects = subjects.filter((it) => !ownSubjects.includes(it));
+    const own = recordedFor(ownSubjects);
+    const head = recordedFor(headSubjects);
+    const recorded = [...own, ...reducedForBranch(head, own)].filter(
+      ({ authorization: it }) => !only || (it.member === only[0] && it.number === only[1]),
+    );
     const tags = subjects.map((it) => it.tag);
     const authorizations = recorded.map((it) => it.authorization);
     const withholdingLogs = (authorization: Authorization): Withholding[][] =>
       withholdingLogsFor(inputs, authorization, { party, knownMs, tags }, authorizations);
-    const candidates = recorded.map((it) => ({
-      ...it,
-      reason: reasonOf(it.authorization, withholdingLogs(it.authorization)),
-    }));
+    const candidates = recorded.map((it) => candidateOf(it, withholdingLogs(it.authorization)));
     const isIssuerUnproven = candidates.some((it) => it.authorization.issuerLeft === "unproven");
     if (!arrangementListing || resolvedBySubject.includes(null) || isIssuerUnproven || isPartyUnproven) {
       return { ...emptyResult, proven: false, reason: "unproven" };
     }
     const bestCandidate = candidates.sort(compareCandidates).at(-1);
+    const isOwn = own.some((it) => it.authorization === bestCandidate?.authorization);
+    const decidingSubjects = bestCandidate ? (isOwn ? ownSubjects : headSubjects) : subjects;
     const verifiedIdentifiers = hasLookupKey &&
-      !only && { identifiers: subjects.map((it) => it.identifier).filter((it) => it !== null) };
+      !only && { identifiers: decidingSubjects.map((it) => it.identifier).filter((it) => it !== null) };
     if (!bestCandidate)
       return { ...emptyResult, proven: true, reason: "no-authorization", ...verifiedIdentifiers };
     const { authorization, status, reason } = bestCandidate;
@@ -216,7 +243,7 @@ export function rowDecider(
       standing: status.standing,
     };
     const holder = holderOf(holders, authorization);
-    const evidence = tieOf(row, bestCandidate, holder, hasLookupKey);
+    const evidence = tieOf({ ...row, subjects: decidingSubjects }, bestCandidate, holder, hasLookupKey);
     const fallbackIdentifiers = evidence.identifiers.length === 0 && verifiedIdentifiers;
     const withheld =
       reason === "withheld" &&
@@ -231,6 +258,18 @@ export function rowDecider(
       ...evidence,
       ...fallbackIdentifiers,
     };
+    if (reason === "due") {
+      const covers = candidates.flatMap(({ authorization: { member: issuer, number }, results }) =>
+        results
+          .filter((it) => it.reason === "due")
+          .map(({ types, roles }) => ({ issuer, number, types, roles })),
+      );
+      return {
+        ...result,
+        covers: distinctSorted(covers),
+        suspendedOrRevoked: suspendedOrRevoked([...own, ...head]),
+      };
+    }
     return withheld ? { ...result, withheld } : result;
   };
 }

@@ -5,15 +5,16 @@ use std::collections::BTreeSet;
 use precinto_member::names::Names;
 use precinto_protocol::{
     aeo::{
-        AsOf, PublicIdentifier, Scheme, StandingAuthorization, eligibility::Eligibility,
-        verdict::Verdict,
+        AsOf, PublicIdentifier, Scheme, StandingAuthorization,
+        eligibility::Eligibility,
+        verdict::{self, Verdict},
     },
     proof::Removals,
 };
 use precinto_register::{CheckedEntry, Flaw};
 use precinto_wire::{
     authorizations::{ArrangementEligibility, AuthorizationRow, DecisionAnswer},
-    checks::{CheckedAnswer, FlawAnswer},
+    checks::{CheckedAnswer, Coverage, FlawAnswer},
     withholdings::WithheldAuthorization,
 };
 
@@ -101,6 +102,13 @@ impl RowBuilder {
             DecisionAnswer { reason: checked.reason().into(), ..DecisionAnswer::default() };
         let (authorization, decision) = checked.verdict.map(|it| self.verdict(it)).unzip();
         let read_as = checked.subjects.into_iter().find_map(|(_, identifier)| identifier);
+        let rows = |all: Vec<_>| Vec::from_iter(all.into_iter().map(|it| self.authorization(it)));
+        let coverage = |it: verdict::Coverage| Coverage {
+            member: it.member,
+            number: it.number,
+            types: it.types.iter().map(ToString::to_string).collect(),
+            roles: it.roles.iter().map(ToString::to_string).collect(),
+        };
         CheckedAnswer {
             matched: checked.matched.name().into(),
             decision: decision.unwrap_or(undecided),
@@ -109,11 +117,11 @@ impl RowBuilder {
             unreadable_country: checked.unreadable_country,
             read_as: read_as.map(|it| identifier_answer(public_identifier(it))),
             authorization,
-            others: checked
-                .other_authorizations
-                .into_iter()
-                .map(|it| self.authorization(it))
-                .collect(),
+            others: rows(checked.other_authorizations),
+            covers: checked.covers.into_iter().map(coverage).collect(),
+            suspended_or_revoked: rows(checked.suspended_or_revoked),
+            head_office_only: rows(checked.head_office_only),
+            withheld_candidates: checked.withheld_candidates.iter().map(|it| it.to_hex()).collect(),
             flaw: checked.flaw.map(flaw_answer),
         }
     }

@@ -6,8 +6,8 @@ use precinto_protocol::{
     hash::Hash,
     proof::Removals,
 };
-use precinto_register::{Register, without_repetitions};
-use precinto_wire::withholdings::{WithholdingAnswer, WithholdingRow};
+use precinto_register::{Extension, Overview, Register, without_repetitions};
+use precinto_wire::withholdings::{ExtensionAnswer, WithholdingAnswer, WithholdingRow};
 
 use crate::answers::rows::RowBuilder;
 
@@ -29,13 +29,24 @@ pub(crate) struct WithholdingHistory {
     authorizations: Vec<StandingAuthorization>,
     /// If the last decision is an extension: an authorization of the originally withheld operator.
     source: Option<StandingAuthorization>,
+    firm: Option<Hash>,
+    extensions: Vec<ShownExtension>,
+}
+
+/// An extension, with an authorization of each operator that it names.
+struct ShownExtension {
+    extension: Extension,
+    source: StandingAuthorization,
+    through: Option<StandingAuthorization>,
 }
 
 impl WithholdingHistory {
     /// Builds the history from `log`, and looks up the authorizations that its decisions affect.
+    /// `overview` describes the extensions of `member`, which is this node's member.
     pub(crate) fn from_log(
         log: &[RecordedWithholding],
         register: &Register,
+        (member, overview): (&str, &Overview),
         now: AsOf,
     ) -> WithholdingHistory {
         let last = &last_decision(log).decision;
@@ -45,8 +56,21 @@ impl WithholdingHistory {
             authorizations.sort_by_key(|it| it.standing != Standing::Valid);
             authorizations
         };
-        let source = last.source().and_then(|it| partner_authorizations(it).into_iter().next());
+        let first_authorization = |operator| partner_authorizations(operator).into_iter().next();
+        let source = last.source().and_then(first_authorization);
+        let shown = |extension: &Extension| {
+            let through = extension.link.map(|(it, _)| it).filter(|it| *it != extension.source);
+            Some(ShownExtension {
+                extension: extension.clone(),
+                source: first_authorization(extension.source)?,
+                through: through.and_then(first_authorization),
+            })
+        };
+        let is_own = last.party == member;
+        let extensions = overview.extensions_to(&last.operator).iter().filter(|_| is_own);
         WithholdingHistory {
+            firm: (is_own && last.is_withheld).then(|| overview.firm_of(last.operator)),
+            extensions: extensions.filter_map(shown).collect(),
             log: log.to_vec(),
             authorizations: partner_authorizations(last.operator),
             source,
@@ -54,7 +78,8 @@ impl WithholdingHistory {
     }
 
     pub(crate) fn shown_authorizations(&self) -> impl Iterator<Item = &StandingAuthorization> {
-        self.authorizations.iter().chain(&self.source)
+        let linked = self.extensions.iter().flat_map(|it| it.through.iter().chain([&it.source]));
+        self.authorizations.iter().chain(&self.source).chain(linked)
     }
 
     pub(crate) fn row(&self, rows: &RowBuilder) -> WithholdingRow {
@@ -65,7 +90,17 @@ impl WithholdingHistory {
         if let Some(index) = earlier.iter().rposition(|it| it.decision == last.decision) {
             earlier.remove(index);
         }
+        let extension_answer =
+            |ShownExtension { extension, source, through }: &ShownExtension| ExtensionAnswer {
+                source: rows.withheld_authorization(source),
+                effective_ms: extension.since_ms,
+                until_ms: extension.until_ms,
+                link: extension.link.map(|(_, kind)| kind.name().into()),
+                through: through.as_ref().map(|it| rows.withheld_authorization(it)),
+            };
         WithholdingRow {
+            firm: self.firm.map(|it| it.to_hex()),
+            extensions: self.extensions.iter().map(extension_answer).collect(),
             last: answer(last),
             earlier: earlier.into_iter().map(answer).collect(),
             authorizations: self

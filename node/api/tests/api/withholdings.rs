@@ -242,7 +242,10 @@ async fn a_withholding_extends_to_a_linked_operator_until_a_supervisor_releases_
         api.post_as(SUPERVISOR, "/v1/aeo/changes/dismiss", json!({ "withholdings": [seen] })).await;
         assert_eq!(told().await["total_extensions"], 0);
 
-        decide(&api, "/lift", json!({ "number": "BR-3" })).await.json();
+        // This request means a withholding of BR-3 itself, which a colleague may have lifted.
+        let stale = json!({ "number": "BR-3", "ends": tag(3).to_hex() });
+        decide(&api, "/lift", stale).await.problem(409, "decision-changed");
+        decide(&api, "/lift", json!({ "number": "BR-3", "ends": tag(1).to_hex() })).await.json();
         for on in ["2026-06-20", "2026-07-03"] {
             assert_eq!(reasons(&api, on).await, json!(["due", "due", "withheld"]), "{revision}");
         }

@@ -3,11 +3,13 @@
 use std::cmp::Reverse;
 
 use precinto_protocol::{
-    aeo::withholding::RecordedWithholding,
+    aeo::{Standing, StandingAuthorization, withholding::RecordedWithholding},
     agreements::{Agreement, Party},
+    hash::Hash,
 };
 use precinto_register::{
-    ArrangementChange, Cause, Change, NOTIFICATION_PERIOD_MS, PastLoss, View, without_repetitions,
+    ArrangementChange, Cause, Change, NOTIFICATION_PERIOD_MS, Namesake, PastLoss, View,
+    without_repetitions,
 };
 use precinto_wire::changes::AgreementNotice;
 
@@ -35,6 +37,11 @@ pub fn mra_key(mra: &str, partner: &str) -> String {
 /// Returns the key that dismisses a partner's change of an agreement.
 pub fn agreement_key(agreement: &str, partner: &str) -> String {
     format!("agreement:{agreement}/{partner}")
+}
+
+/// Returns the key that dismisses the notice of a namesake.
+pub fn namesake_key(operator: &Hash) -> String {
+    format!("namesake:{}", operator.to_hex())
 }
 
 /// Returns the time up to which the account has dismissed this authorization's changes. Considers
@@ -129,10 +136,16 @@ fn ends_with_past_extension(log: &[RecordedWithholding]) -> bool {
 }
 
 /// Returns the logs that end with an extension which the account has not dismissed, newest first.
-/// An extension applies one of this member's withholdings to a linked operator.
-pub fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<WithholdingLog<'a>> {
+/// An extension applies one of this member's withholdings to a linked operator. `is_announced` says
+/// whether the supervisor saw all extensions to an operator together with their decisions.
+pub fn open_extensions<'a>(
+    view: &View<'a>,
+    watch: &Watch,
+    is_announced: impl Fn(Hash) -> bool,
+) -> Vec<WithholdingLog<'a>> {
     let is_open = |last: &RecordedWithholding| {
         last.decision.party == view.party
+            && !is_announced(last.decision.operator)
             && watch
                 .withholdings
                 .get(&log_key(last))
@@ -146,6 +159,33 @@ pub fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<WithholdingLog
         })
     });
     open.sort_by_key(|log| Reverse(log.last().map(|it| it.recorded_ms)));
+    open
+}
+
+/// Returns the namesakes that the account has not dismissed, newest first. Each pair has an
+/// authorization of the namesake that has not ended, and one of the withheld operator.
+pub fn open_namesakes(
+    view: &View<'_>,
+    watch: &Watch,
+    namesakes: &[Namesake],
+) -> Vec<[StandingAuthorization; 2]> {
+    let authorizations = |operator: &Hash| {
+        let mut all = view.register.operator_authorizations_at(operator, view.now);
+        all.sort_by_key(|it| it.standing != Standing::Valid);
+        all.into_iter().filter(|it| it.authorization.member != view.party)
+    };
+    let notice = |Namesake { operator, withheld, decided_ms }: &Namesake| {
+        let dismissed_ms = watch.withholdings.get(&namesake_key(operator));
+        let current = authorizations(operator).find(|it| {
+            matches!(it.standing, Standing::Valid | Standing::Suspended | Standing::NotYetValid)
+        });
+        Some([
+            current.filter(|_| dismissed_ms < Some(decided_ms))?,
+            authorizations(withheld).next()?,
+        ])
+    };
+    let mut open = Vec::from_iter(namesakes.iter().filter_map(notice));
+    open.sort_by_key(|[it, _]| Reverse(it.authorization.recorded_ms));
     open
 }
 

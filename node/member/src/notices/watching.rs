@@ -51,7 +51,8 @@ pub struct Watch {
     pub told: BTreeMap<String, u64>,
     /// The recording times of partners' withholding decisions that the account has dismissed, keyed
     /// by `party/operator`. `seen_ms` does not apply here. Otherwise a client that does not display
-    /// withholdings could dismiss them before the user has seen them.
+    /// withholdings could dismiss them before the user has seen them. The key `namesake:operator`
+    /// has the time at which the account dismissed the notice of a namesake.
     #[serde(default)]
     pub withholdings: BTreeMap<String, u64>,
 }

@@ -4,6 +4,7 @@
 //! applies a decision to the other operators of the same firm, and [`release`] ends such an
 //! extension.
 
+pub mod announced;
 pub mod extender;
 pub mod grounds;
 pub(crate) mod learned_links;

@@ -47,6 +47,29 @@ pub fn unrecorded_extension_error(standing: &StandingAuthorization) -> NodeError
     NodeError::new(codes::WITHHOLDING_NOT_RECORDED, detail)
 }
 
+/// Fails unless a lifting for `operator` would end the withholding of `source`. Otherwise a second
+/// lifting of one decision would release the operator from another. Returns the number of decisions
+/// in the operator's log.
+pub async fn check_lifting_ends(
+    member: &Member,
+    operator: Hash,
+    source: Hash,
+) -> Result<usize, NodeError> {
+    let extended = member.extender.snapshot(NameRequirement::Unneeded).await?.extended;
+    let party = member.node.member();
+    let latest = AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
+    let deciding = extended.withholdings.deciding(&operator, &party, latest).map(|it| &it.decision);
+    let is_meant = match deciding.filter(|it| it.is_withheld) {
+        Some(decision) => decision.source().unwrap_or(operator) == source,
+        None => extended.overview.extensions_to(&operator).iter().any(|it| it.source == source),
+    };
+    if !is_meant {
+        let detail = "that withholding does not decide for this operator any more";
+        return Err(NodeError::new(codes::DECISION_CHANGED, detail));
+    }
+    Ok(extended.withholdings.log(&operator, &party).len())
+}
+
 /// The call that records an implied extension, so that the contract can lift it.
 pub struct ExtensionToRecord {
     /// The call, which the node signs in the supervisor's name.

@@ -19,7 +19,7 @@ fn operator(firm: Firm) -> Operator {
 
 async fn look_up(fixture: &Fixture, role: Role, firm: Firm) -> IdentifierLookup {
     let caller = login(role);
-    IdentifierLookup::read(&fixture.member, &caller, (firm.1, &operator(firm)), UY, None)
+    IdentifierLookup::read(&fixture.member, &caller, (firm.1, &operator(firm)), (UY, None), None)
         .await
         .unwrap()
 }

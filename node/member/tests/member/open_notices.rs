@@ -202,15 +202,18 @@ fn an_extension_is_announced_if_it_is_in_force_or_was_recorded_after_its_end() {
         (vec![direct(true), direct(false)], 0),
         (vec![extended(BR, ALFA, true, 10)], 0),
     ] {
-        let open =
-            view(&log.iter().cloned().collect(), |it| open_extensions(it, &Watch::default()).len());
+        let open = view(&log.iter().cloned().collect(), |it| {
+            open_extensions(it, &Watch::default(), |_| false).len()
+        });
         assert_eq!(open, expected, "{log:?}");
     }
 
     let two = Withholdings::from_iter([withheld(10), extended(UY, BETA, true, 11)]);
     let open = |watch: Watch| {
         view(&two, |view| {
-            Vec::from_iter(open_extensions(view, &watch).iter().map(|log| log[0].recorded_ms))
+            Vec::from_iter(
+                open_extensions(view, &watch, |_| false).iter().map(|log| log[0].recorded_ms),
+            )
         })
     };
     assert_eq!(open(dismissing_log(UY, ALFA, 9)), [11, 10]);

@@ -1,18 +1,22 @@
 //! Finds the authorizations that an identifier, a number or a name refers to.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, slice::from_ref};
 
 use precinto_protocol::{
-    aeo::{
-        Scheme,
-        establishment::{decides_alone, head_office},
-        verdict::Inquiry,
-    },
+    aeo::{Scheme, StandingAuthorization, establishment::head_office, verdict::Inquiry},
     hash::Hash,
 };
 
 use super::{Checker, Hit, has_successor};
 use crate::{Match, OperatorDetails, Part, Readings};
+
+/// Returns the head office's identifiers if `group` has those of a branch.
+fn head_offices(group: &[(Scheme, String)]) -> Vec<(Scheme, String)> {
+    group
+        .iter()
+        .filter_map(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)))
+        .collect()
+}
 
 impl Checker<'_> {
     /// Like [`Checker::lookup`], and also finds a Colombian tax number (NIT) that lacks its check
@@ -33,24 +37,16 @@ impl Checker<'_> {
         for group in &readings.identifiers {
             let (direct_hit, mut linking_identifiers) =
                 self.lookup_identifiers(Part::Identifier, group.iter().cloned(), inquiry);
-            let head_offices = group
-                .iter()
-                .filter_map(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)));
+            let head_offices = head_offices(group);
             // Keep the known identifiers only if they show that two lookup tags belong to one firm.
             // They do if the ledger knows two forms of the identifier, such as a tax number and its
             // TIN, or if the identifier is that of a branch, which implies a head office.
-            if linking_identifiers.len() == 1 && head_offices.clone().next().is_none() {
+            if linking_identifiers.len() == 1 && head_offices.is_empty() {
                 linking_identifiers.clear();
             }
-            // A branch's own valid or suspended authorization takes precedence over the
-            // authorizations of its head office (`decides_alone`).
-            let skips_head_office = direct_hit.as_ref().is_some_and(|it| {
-                decides_alone(&it.authorizations) || self.is_withheld(it, inquiry)
-            });
-            let hit = if skips_head_office {
-                direct_hit
-            } else {
-                self.lookup_identifiers(Part::Branch, head_offices, inquiry).0.or(direct_hit)
+            let hit = match head_offices.is_empty() {
+                true => direct_hit,
+                false => self.lookup_branch(direct_hit, group, &head_offices, inquiry),
             };
             hits.extend(hit.map(|it| Hit { revealing: linking_identifiers, ..it }));
         }
@@ -63,35 +59,60 @@ impl Checker<'_> {
             authorizations: vec![it],
             has_added_check_digit: false,
             revealing: Vec::new(),
+            other: None,
         }));
         if !hits.is_empty() {
             return hits;
         }
-        let identifiers = || readings.identifiers.iter().flatten();
-        let records = identifiers().flat_map(|it| self.records_with_identifier(it.0, &it.1));
-        hits = self.hits_for_records((Match::OtherIdentifier, Part::Identifier), records, inquiry);
-        if hits.is_empty() {
-            let records = identifiers().filter_map(|it| {
-                Some(self.records_with_identifier(it.0, &head_office(it.0, &it.1)?))
-            });
-            hits = self.hits_for_records(
-                (Match::OtherIdentifier, Part::Branch),
-                records.flatten(),
-                inquiry,
-            );
-        }
-        hits
+        self.lookup_in_records(Part::Identifier, &readings.identifiers.concat(), inquiry)
     }
 
-    /// Whether the inquiring party withholds benefits from an operator of the hit. If the party
-    /// withholds benefits from a branch, the lookup must not use the head office's authorizations
-    /// instead.
-    fn is_withheld(&self, hit: &Hit, inquiry: &Inquiry) -> bool {
-        let withholdings = self.removals.withholdings();
-        let operators = hit.authorizations.iter().map(|it| &it.authorization.operator);
-        let mut decisions =
-            operators.filter_map(|it| withholdings.deciding(it, &inquiry.party, inquiry.as_of));
-        decisions.any(|it| it.decision.is_withheld)
+    /// Completes the lookup of a branch, whose hit on the ledger is `own`. A private record stands
+    /// in for each establishment that the ledger knows only under another identifier.
+    fn lookup_branch(
+        &self,
+        own: Option<Hit>,
+        branch: &[(Scheme, String)],
+        head_offices: &[(Scheme, String)],
+        inquiry: &Inquiry,
+    ) -> Option<Hit> {
+        let sole = |part, identifiers| {
+            let mut hits = self.lookup_in_records(part, identifiers, inquiry);
+            hits.pop().filter(|_| hits.is_empty())
+        };
+        let (head, _) =
+            self.lookup_identifiers(Part::Branch, head_offices.iter().cloned(), inquiry);
+        // A head office's own record may list its branches, which adds nothing.
+        let is_head = |hit: &Hit| head.as_ref().is_some_and(|it| hit.is_among(from_ref(it)));
+        let own = own.or_else(|| sole(Part::Identifier, branch).filter(|it| !is_head(it)));
+        let head = head.or_else(|| sole(Part::Branch, head_offices));
+        let subjects = branch.iter().map(|it| ((self.tag)(it.0, &it.1), Some(it.clone())));
+        self.choose_establishment((own, head), subjects, inquiry)
+    }
+
+    fn lookup_in_records(
+        &self,
+        part: Part,
+        identifiers: &[(Scheme, String)],
+        inquiry: &Inquiry,
+    ) -> Vec<Hit> {
+        let records = identifiers.iter().flat_map(|it| self.records_with_identifier(it.0, &it.1));
+        self.hits_for_records((Match::OtherIdentifier, part), records, inquiry)
+    }
+
+    /// Returns the authorizations of the head office, if the readings are those of a branch.
+    pub(super) fn head_office_authorizations(
+        &self,
+        readings: &Readings,
+        inquiry: &Inquiry,
+    ) -> Vec<StandingAuthorization> {
+        let identifiers = head_offices(&readings.identifiers.concat());
+        let (hit, _) = self.lookup_identifiers(Part::Branch, identifiers.iter().cloned(), inquiry);
+        let hits = hit.map_or_else(
+            || self.lookup_in_records(Part::Branch, &identifiers, inquiry),
+            |it| vec![it],
+        );
+        hits.into_iter().flat_map(|it| it.authorizations).collect()
     }
 
     /// Looks up the identifiers of one company. Returns one hit with the authorizations of all
@@ -111,6 +132,7 @@ impl Checker<'_> {
             authorizations: Vec::new(),
             has_added_check_digit: false,
             revealing: Vec::new(),
+            other: None,
         };
         for identifier in identifiers {
             let tag = (self.tag)(identifier.0, &identifier.1);
@@ -130,28 +152,38 @@ impl Checker<'_> {
     /// Returns a hit for each operator that has one of the records.
     pub(crate) fn hits_for_records<'r>(
         &self,
-        (matched, part): (Match, Part),
+        kind: (Match, Part),
         records: impl Iterator<Item = &'r OperatorDetails>,
-        Inquiry { party, as_of, .. }: &Inquiry,
+        inquiry: &Inquiry,
     ) -> Vec<Hit> {
-        let authorization_for =
-            |it: &OperatorDetails| self.register.authorization(&it.member, &it.number, *as_of);
+        let authorization_for = |it: &OperatorDetails| {
+            self.register.authorization(&it.member, &it.number, inquiry.as_of)
+        };
         let authorizations: Vec<_> = records.filter_map(authorization_for).collect();
         // Drop annulled authorizations that have a successor. To correct a mistyped identifier, an
         // issuer annuls the authorization and grants a successor. Both records then have the same
         // name, which would seem to match two operators.
         let current = authorizations.iter().filter(|it| !has_successor(it, &authorizations));
         let operators: BTreeSet<Hash> = current.map(|it| it.authorization.operator).collect();
-        let hit = |tag| Hit {
-            matched,
-            part,
-            subjects: vec![(tag, None)],
-            authorizations: self.register.resolve_authorizations(tag, party, *as_of),
-            has_added_check_digit: false,
-            revealing: Vec::new(),
-        };
         // Return all operators without a limit, because another part of the entry may select any of
         // them.
-        operators.into_iter().map(hit).collect()
+        operators.into_iter().map(|it| self.hit_for_operator(kind, it, inquiry)).collect()
+    }
+
+    pub(super) fn hit_for_operator(
+        &self,
+        (matched, part): (Match, Part),
+        operator: Hash,
+        Inquiry { party, as_of, .. }: &Inquiry,
+    ) -> Hit {
+        Hit {
+            matched,
+            part,
+            subjects: vec![(operator, None)],
+            authorizations: self.register.resolve_authorizations(operator, party, *as_of),
+            has_added_check_digit: false,
+            revealing: Vec::new(),
+            other: None,
+        }
     }
 }

@@ -26,6 +26,41 @@ use precinto_records::equivalent_identifier;
 
 use crate::{CheckedEntry, Checker, Links, links::parse_identifier, register::Entry};
 
+/// The reason why two operators are linked. If a link has several steps, the greatest applies.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum LinkKind {
+    /// The identifiers are a tax number and its TIN.
+    Tin,
+    /// The operators are establishments of one company.
+    Branch,
+    /// An `aeo` record of one operator lists an identifier of the other.
+    Record,
+    /// A member has declared an alias.
+    Alias,
+    /// The issuer has annulled an authorization, and granted its successor to the other operator.
+    Correction,
+    /// An earlier withholding was extended from one operator to the other.
+    Earlier,
+}
+
+impl LinkKind {
+    /// Returns the name that the API uses.
+    pub fn name(self) -> &'static str {
+        match self {
+            LinkKind::Tin => "tin",
+            LinkKind::Branch => "branch",
+            LinkKind::Record => "record",
+            LinkKind::Alias => "alias",
+            LinkKind::Correction => "correction",
+            LinkKind::Earlier => "earlier-extension",
+        }
+    }
+
+    fn of_spelling(is_equivalent: bool) -> LinkKind {
+        if is_equivalent { LinkKind::Tin } else { LinkKind::Branch }
+    }
+}
+
 /// An edge of the graph of operators and keys.
 #[derive(Clone, Copy)]
 pub(super) struct Link {
@@ -35,11 +70,12 @@ pub(super) struct Link {
     pub(super) known_ms: u64,
     /// The tag of the identifier that makes the link.
     pub(super) identifier: Option<Hash>,
+    pub(super) kind: LinkKind,
 }
 
 impl Link {
-    pub(super) fn direct(to: Hash, known_ms: u64) -> Link {
-        Link { to, known_ms, identifier: None }
+    pub(super) fn direct(to: Hash, known_ms: u64, kind: LinkKind) -> Link {
+        Link { to, known_ms, identifier: None, kind }
     }
 }
 
@@ -205,8 +241,12 @@ impl<'a> Keys<'a> {
 
     /// Returns the keys that queries have shown to be spellings of `key`.
     pub(super) fn learned_spellings(&self, key: Hash) -> Vec<Link> {
-        let linked_tags = self.spellings.learned.get(&key).into_iter().flat_map(BTreeMap::keys);
-        linked_tags.map(|it| Link::direct(*it, 0)).collect()
+        let linked_tags = self.spellings.learned.get(&key).into_iter().flatten();
+        linked_tags
+            .map(|(tag, is_equivalent)| {
+                Link::direct(*tag, 0, LinkKind::of_spelling(*is_equivalent))
+            })
+            .collect()
     }
 
     /// Returns the tags of an operator's own identifier, as a tax number and as a TIN.
@@ -239,27 +279,47 @@ impl<'a> Keys<'a> {
             return Vec::new();
         };
         let mut keys = Vec::new();
-        let mut add = |tags: &[(Hash, bool)], from_ms: u64, until_ms: u64| {
+        let mut add = |tags: &[(Hash, bool)], from_ms: u64, until_ms: u64, origin: LinkKind| {
             let identifier = tags.first().map(|it| it.0);
+            let is_other_identifier = !tags.contains(&(operator, true));
+            let kind = |is_equivalent| match is_other_identifier {
+                true => origin,
+                false => LinkKind::of_spelling(is_equivalent),
+            };
             keys.extend(tags.iter().map(|(to, is_equivalent)| Key {
-                link: Link { to: *to, known_ms: from_ms.max(granted_ms), identifier },
+                link: Link {
+                    to: *to,
+                    known_ms: from_ms.max(granted_ms),
+                    identifier,
+                    kind: kind(*is_equivalent),
+                },
                 until_ms,
                 is_own_identifier: *is_equivalent && identifier == Some(operator),
             }));
         };
         let spelling_tags =
             |public| parse_identifier(public).map(|it| spellings(self.checker, &it));
-        add(&[(operator, true)], 0, u64::MAX);
+        add(&[(operator, true)], 0, u64::MAX, LinkKind::Tin);
         for entry in entries() {
             for (identifier, recorded_ms) in entry.published_identifiers() {
-                add(&spelling_tags(identifier).unwrap_or_default(), recorded_ms, u64::MAX);
+                add(
+                    &spelling_tags(identifier).unwrap_or_default(),
+                    recorded_ms,
+                    u64::MAX,
+                    LinkKind::Record,
+                );
             }
             let record_identifiers =
                 private_identifiers(self.checker, entry).iter().filter_map(parse_identifier);
             for identifier in record_identifiers
                 .filter(|it| self.checker.resolves_to_firm(it, operator, &self.links))
             {
-                add(&spellings(self.checker, &identifier), entry.first_recorded_ms(), u64::MAX);
+                add(
+                    &spellings(self.checker, &identifier),
+                    entry.first_recorded_ms(),
+                    u64::MAX,
+                    LinkKind::Record,
+                );
             }
         }
         for alias in register.aliases_declared_for(operator) {
@@ -271,7 +331,7 @@ impl<'a> Keys<'a> {
             for period in
                 periods.filter(|it| it.mode != AliasMode::Receiver || alias.member == self.party)
             {
-                add(&tags, period.from_ms, period.until_ms.unwrap_or(u64::MAX));
+                add(&tags, period.from_ms, period.until_ms.unwrap_or(u64::MAX), LinkKind::Alias);
             }
         }
         keys

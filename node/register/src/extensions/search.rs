@@ -22,7 +22,7 @@ use precinto_protocol::{
 };
 
 use super::{
-    keys::{Keys, Link},
+    keys::{Keys, Link, LinkKind},
     periods::{Period, end_ms},
 };
 use crate::Register;
@@ -35,6 +35,8 @@ pub(super) struct ReachedOperator<'a> {
     /// The releases that end the period for this operator, oldest first. They may be those of
     /// another operator, through which this one is linked.
     pub(super) releases: Vec<&'a RecordedWithholding>,
+    /// The operator before this one on the path, and the reason why the two are linked.
+    pub(super) link: (Hash, LinkKind),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,6 +56,10 @@ struct Path {
     vertex: Vertex,
     /// The tag of the operator whose release sets `until_ms`.
     released_tag: Option<Hash>,
+    /// The kind of the link since `previous`. Of two equal paths, the plainer explains the link.
+    kind: Reverse<LinkKind>,
+    /// The last operator before `vertex`.
+    previous: Hash,
 }
 
 /// A link between two operators that comes from a recorded extension.
@@ -99,7 +105,7 @@ impl<'a> Search<'a> {
                 && register.authorizations_of(&source).all(|it| it.status != AeoStatus::Annulled)
             {
                 for (from, to) in [(operator, source), (source, operator)] {
-                    let link = Link::direct(to, start.recorded_ms);
+                    let link = Link::direct(to, start.recorded_ms, LinkKind::Earlier);
                     let recorded_link = RecordedLink { link, source, until_ms: period.lifted_ms() };
                     search.recorded_links.entry(from).or_default().push(recorded_link);
                 }
@@ -114,7 +120,12 @@ impl<'a> Search<'a> {
         let releases_by_tag = self.releases_by_tag(period);
         let extend_path = |path: Path, vertex: fn(Hash) -> Vertex, link: Link| {
             let known_ms = Reverse(path.known_ms.0.max(link.known_ms));
-            let mut next = Path { vertex: vertex(link.to), known_ms, ..path };
+            let (previous, kind) = match path.vertex {
+                Vertex::Operator(operator) => (operator, link.kind),
+                Vertex::Key(_) => (path.previous, link.kind.max(path.kind.0)),
+            };
+            let mut next =
+                Path { vertex: vertex(link.to), known_ms, kind: Reverse(kind), previous, ..path };
             let entered_operator = (next.vertex == Vertex::Operator(link.to)).then_some(link.to);
             for tag in link.identifier.into_iter().chain(entered_operator) {
                 let until_ms = end_ms(releases_by_tag.get(&tag).into_iter().flatten().copied());
@@ -125,7 +136,14 @@ impl<'a> Search<'a> {
             next
         };
         let vertex = Vertex::Operator(start.operator);
-        let first = Path { until_ms: u64::MAX, known_ms: Reverse(0), vertex, released_tag: None };
+        let first = Path {
+            until_ms: u64::MAX,
+            known_ms: Reverse(0),
+            vertex,
+            released_tag: None,
+            kind: Reverse(LinkKind::Tin),
+            previous: start.operator,
+        };
         let mut frontier = BinaryHeap::from([first]);
         let mut seen = BTreeSet::new();
         let mut reached = Vec::new();
@@ -146,6 +164,7 @@ impl<'a> Search<'a> {
                             operator,
                             known_ms: path.known_ms.0,
                             releases,
+                            link: (path.previous, path.kind.0),
                         });
                     }
                     (
@@ -193,7 +212,7 @@ impl<'a> Search<'a> {
                 it.source != period.source && it.until_ms > period.start.decision.effective_ms
             });
         successors
-            .map(|(successor, known_ms)| Link::direct(successor, known_ms))
+            .map(|(successor, known_ms)| Link::direct(successor, known_ms, LinkKind::Correction))
             .chain(recorded_links.map(|it| it.link))
             .collect()
     }

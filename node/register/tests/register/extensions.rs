@@ -1,6 +1,7 @@
 //! The operators that a withholding reaches. Brazil withholds, and Uruguay issues.
 
 mod cache;
+mod overview;
 mod periods;
 mod releases;
 

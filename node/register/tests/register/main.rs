@@ -1,6 +1,7 @@
 //! Tests of the register of operators.
 #![allow(clippy::unwrap_used)]
 
+mod branches;
 mod changes;
 mod checks;
 mod eligibility;

@@ -5,7 +5,7 @@ use precinto_protocol::aeo::{
     Scheme::{BrCnpj, ClRut, CoNit, Duns, UyRut},
     verdict::Inquiry,
 };
-use precinto_register::{CheckedEntry, Entry, Part};
+use precinto_register::{CheckedEntry, Entry, Part, Suspects};
 
 use crate::{
     checks::{brief, expect},
@@ -187,12 +187,25 @@ fn a_branch_leads_to_its_head_office_unless_it_has_its_own_authorization() {
     assert_eq!(world.check(branch).evidence, [Part::Branch]);
     world.grant(UY, "B-2", (BrCnpj, branch), "");
     world.set(UY, "B-2", AeoStatus::Suspended, None);
-    expect(&world, &[(branch, "identifier suspended B-2"), (head, "identifier due B-1")]);
+    expect(&world, &[(branch, "identifier suspended B-2 B-1"), (head, "identifier due B-1")]);
     world.set(UY, "B-2", AeoStatus::Withdrawn, None);
-    expect(&world, &[(branch, "identifier due B-1")]);
+    expect(&world, &[(branch, "identifier due B-1 B-2")]);
     // The head office's authorization is no way around a withholding.
     decide(&mut world, "B-2", true, 50);
     assert_eq!(world.check(branch).verdict.unwrap().authorization.authorization.number, "B-2");
     decide(&mut world, "B-2", false, 60);
-    expect(&world, &[(branch, "identifier due B-1")]);
+    expect(&world, &[(branch, "identifier due B-1 B-2")]);
+}
+
+#[test]
+fn a_valid_tax_number_can_be_a_vessels_number_but_not_a_mistyped_one() {
+    let world = World::new();
+    let vessels = |text: &str| {
+        let checked = world.check(text);
+        assert!(!checked.subjects.is_empty(), "{text} is a Chilean tax number");
+        let keys = world.with_checker(|it| Suspects::of_entry(text, &checked, it, BR)).keys;
+        Vec::from_iter(keys.into_iter().filter(|it| it.kind.name() == "vessel").map(|it| it.value))
+    };
+    assert_eq!(vessels("9074767"), ["9074767".into()]);
+    assert!(vessels("981.100-1").is_empty());
 }

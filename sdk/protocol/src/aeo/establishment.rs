@@ -2,11 +2,12 @@
 //!
 //! In Brazil, each establishment has its own tax id (CNPJ), and all CNPJs of one company begin with
 //! the same eight characters. A certificate that is granted to the head office covers all
-//! establishments. A certificate that is granted to a branch covers only that branch.
+//! establishments, except in the roles that belong to one site, such as a warehouse. A certificate
+//! that is granted to a branch covers only that branch.
 
-use alloc::{format, string::String};
+use alloc::{format, string::String, vec::Vec};
 
-use super::{Scheme, Standing, StandingAuthorization};
+use super::{Scheme, Standing, StandingAuthorization, SupplyChainRole};
 
 /// Number of leading characters of a CNPJ that identify the company.
 pub const CNPJ_ROOT_CHARS: usize = 8;
@@ -16,7 +17,13 @@ const HEAD_OFFICE: &str = "0001";
 
 /// Builds the head office's CNPJ from `root`, the eight characters that identify the company.
 pub fn of_root(root: &str) -> Option<String> {
-    let mut cnpj = format!("{root}{HEAD_OFFICE}");
+    of_establishment(root, HEAD_OFFICE)
+}
+
+/// Builds a CNPJ from a company's root and the four characters of one of its establishments.
+#[doc(hidden)]
+pub fn of_establishment(root: &str, establishment: &str) -> Option<String> {
+    let mut cnpj = format!("{root}{establishment}");
     // Append the two check digits.
     for _ in 0..2 {
         cnpj.push(super::identifier::cnpj_check_digit(&cnpj)?);
@@ -38,14 +45,50 @@ pub fn head_office(scheme: Scheme, identifier: &str) -> Option<String> {
     of_root(&cnpj[..CNPJ_ROOT_CHARS]).map(|head_cnpj| format!("{country}{head_cnpj}"))
 }
 
-/// Whether a branch's authorizations take precedence over its head office's. They do if any of them
-/// is valid or suspended.
+/// Whether a branch has an authorization that is valid or suspended. Such an authorization takes
+/// precedence over the head office's only in its own roles.
 pub fn decides_alone<'a>(
     authorizations: impl IntoIterator<Item = &'a StandingAuthorization>,
 ) -> bool {
     authorizations
         .into_iter()
         .any(|it| matches!(it.standing, Standing::Valid | Standing::Suspended))
+}
+
+/// Whether a head office's authorization can cover a branch in `role`. `own` are the branch's own
+/// authorizations.
+#[doc(hidden)]
+pub fn covers_branch(role: SupplyChainRole, own: &[StandingAuthorization]) -> bool {
+    use SupplyChainRole::{
+        AirportOperator, BondedPremises, IndustrialPark, PortOperator, TerminalOperator,
+        WarehouseKeeper,
+    };
+    let site_roles = [
+        WarehouseKeeper,
+        PortOperator,
+        AirportOperator,
+        TerminalOperator,
+        BondedPremises,
+        IndustrialPark,
+    ];
+    !site_roles.contains(&role)
+        && !decides_alone(own.iter().filter(|it| it.authorization.terms.roles.contains(&role)))
+}
+
+/// Returns the authorizations of a head office that cover a branch, each reduced to the roles in
+/// which it does. `own` are the branch's own authorizations.
+#[doc(hidden)]
+pub fn reduced_for_branch(
+    head_office: &[StandingAuthorization],
+    own: &[StandingAuthorization],
+) -> Vec<StandingAuthorization> {
+    let mut reduced = head_office.to_vec();
+    reduced.retain_mut(|standing| {
+        let roles = &mut standing.authorization.terms.roles;
+        roles.retain(|role| covers_branch(*role, own));
+        !roles.is_empty()
+    });
+    reduced
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Decides whether an operator is owed benefits, considering all of its authorizations and all
 //! arrangements (docs/assurance/FORMATS.md).
 
-use alloc::vec::Vec;
+use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
 use super::{
     AeoType, AsOf, BenefitAnswer, BenefitReason, Mra, Standing, StandingAuthorization,
@@ -37,6 +37,51 @@ pub struct Verdict {
     /// The result under each arrangement between the party and the issuer, closest to eligibility
     /// first.
     pub arrangements: Vec<Eligibility>,
+}
+
+/// The types and roles for which one authorization is eligible. Each type is eligible in each role.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[doc(hidden)]
+pub struct Coverage {
+    /// The issuer.
+    pub member: MemberId,
+    /// The authorization's number.
+    pub number: String,
+    /// The eligible types.
+    pub types: BTreeSet<AeoType>,
+    /// The eligible roles.
+    pub roles: BTreeSet<SupplyChainRole>,
+}
+
+impl Coverage {
+    /// Returns what the verdicts on an operator's authorizations cover, sorted by issuer and
+    /// number. An authorization appears once for each different result of its arrangements.
+    pub fn of<'a>(verdicts: impl IntoIterator<Item = &'a Verdict>) -> Vec<Coverage> {
+        let mut all = BTreeSet::new();
+        for Verdict { authorization: standing, arrangements, .. } in verdicts {
+            all.extend(arrangements.iter().filter(|it| it.answer.is_due()).map(|it| Coverage {
+                member: standing.authorization.member.clone(),
+                number: standing.authorization.number.clone(),
+                types: it.types.clone(),
+                roles: it.roles.clone(),
+            }));
+        }
+        Vec::from_iter(all)
+    }
+}
+
+/// Returns the authorizations that every yes for their operator must name, sorted by issuer and
+/// number. Otherwise a yes for compliance would hide a suspension for security.
+#[doc(hidden)]
+pub fn suspended_or_revoked<'a>(
+    authorizations: impl IntoIterator<Item = &'a StandingAuthorization>,
+) -> Vec<StandingAuthorization> {
+    let all = authorizations.into_iter();
+    let lost = all.filter(|it| matches!(it.standing, Standing::Suspended | Standing::Revoked));
+    let mut lost = Vec::from_iter(lost.cloned());
+    lost.sort_by_key(|it| (it.authorization.member.clone(), it.authorization.number.clone()));
+    lost.dedup();
+    lost
 }
 
 impl Verdict {
@@ -98,6 +143,18 @@ impl Inquiry {
         mras: &[Mra],
         removals: &Removals,
     ) -> Option<Verdict> {
+        self.verdicts_for(queried_tags, authorizations, mras, removals).pop()
+    }
+
+    /// Like [`Inquiry::verdict_for`], but returns the verdict on each authorization, the best last.
+    #[doc(hidden)]
+    pub fn verdicts_for(
+        &self,
+        queried_tags: &[Hash],
+        authorizations: &[StandingAuthorization],
+        mras: &[Mra],
+        removals: &Removals,
+    ) -> Vec<Verdict> {
         let found_tags = authorizations.iter().map(|it| it.authorization.operator);
         let verdicts = authorizations.iter().map(|standing| {
             let operator_tag = standing.authorization.operator;
@@ -115,7 +172,8 @@ impl Inquiry {
                 removals,
             )
         });
-        verdicts.max_by_key(|verdict| {
+        let mut verdicts = Vec::from_iter(verdicts);
+        verdicts.sort_by_cached_key(|verdict| {
             let rank = verdict.closest().map(BenefitAnswer::rank);
             let standing = &verdict.authorization;
             let (status_name, _) = removals.authorization(standing, self.as_of);
@@ -133,7 +191,8 @@ impl Inquiry {
                 authorization.member.clone(),
                 authorization.number.clone(),
             )
-        })
+        });
+        verdicts
     }
 
     /// Evaluates one authorization under all arrangements, with `tag` as the queried tag. A

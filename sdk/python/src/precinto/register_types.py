@@ -117,6 +117,16 @@ class ArrangementResult:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Coverage:
+    """The types and roles for which one authorization is eligible. Each type is eligible in each role."""
+
+    member: str
+    number: str
+    types: tuple[AeoType, ...]
+    roles: tuple[Role, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Flaw:
     """The reason why a text is not the identifier that it seems to be."""
 
@@ -146,6 +156,10 @@ class CheckedEntry:
     flaw: Flaw | None
     evidence: tuple[str, ...] = ()
     """The parts of the entry that fit the operator: `identifier`, `branch`, `number`, `name`, `country`."""
+    covers: tuple[Coverage, ...] = ()
+    """The types and roles for which the entry is eligible."""
+    suspended_or_revoked: tuple[AuthorizationRow, ...] = ()
+    """For an eligible entry, the other authorizations that are suspended or revoked."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,6 +4,7 @@ import { type BenefitReason, benefits, withholdingLogsForBenefit, indexByLookupT
 import type { Proven } from "../bundle.js";
 import { toHex } from "../bytes.js";
 import { registryEntry, statesByListing } from "../contracts.js";
+import { suspendedOrRevoked } from "../coverage.js";
 import { AlteredRecord, type Exported } from "../exported.js";
 import { type Checked, MAX_MEGABYTES } from "../file.js";
 import type { DocumentStanding } from "../issued.js";
@@ -266,6 +267,18 @@ function summarizeQuestion(words: Words, proven: Proven, question: Question, ans
   let verdict = verdictOf(words, proven, question, answer);
   if (subject.kind === "operator" && verdict.tone === "valid" && decision?.action === "withhold")
     verdict = withheldVerdict(words, [decision.party], verdict);
+  if (subject.kind === "benefit" && answer.result === "due") {
+    // Beside the operator's authorizations, the file may have those of its branch.
+    const recorded = authorizationsOf(proven).flatMap((it) => {
+      const status = it.standing(question.effectiveMs, question.knownMs);
+      return status ? [{ authorization: it, status }] : [];
+    });
+    const lost = suspendedOrRevoked(recorded).map((it) => operators.lostText(words, it));
+    verdict = {
+      ...verdict,
+      detail: joined([words.scope({ types: [subject.type], roles: [subject.role] }), ...lost]),
+    };
+  }
   return {
     verdict: changeNotices.length > 0 ? withoutValidTone(verdict) : verdict,
     subject: authorization ? operators.operatorName(words, proven, authorization, question) : subjectName,

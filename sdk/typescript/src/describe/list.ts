@@ -11,7 +11,7 @@ import {
   type Section,
   type Tone,
 } from "./model.js";
-import { withheldText } from "./operators.js";
+import { lostText, withheldText } from "./operators.js";
 import type { Words } from "./words.js";
 
 const TONES = { eligible: "valid", ineligible: "ended", unproven: "neutral" } as const;
@@ -27,11 +27,15 @@ const groupOf = ({ proven, reason }: ProvenRow): (typeof GROUPS)[number] =>
 /** Returns the colour of a row's result. */
 export const rowTone = (row: ProvenRow): Tone => TONES[groupOf(row)];
 
-function explanation(words: Words, { reason, withheld }: ProvenRow): string {
+function explanation(words: Words, row: ProvenRow): string {
+  const { reason, withheld, covers = [], suspendedOrRevoked = [] } = row;
   if (withheld) return withheldText(words, withheld);
   switch (reason) {
     case "due":
-      return "";
+      return joined([
+        ...covers.map((it) => words.scope(it)),
+        ...suspendedOrRevoked.map((it) => lostText(words, it)),
+      ]);
     case "not-identified":
     case "unproven":
     case "no-authorization":

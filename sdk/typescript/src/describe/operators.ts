@@ -3,6 +3,7 @@ import type { Authorization, Authorizations, Standing, Transition, Withholding }
 import type { Aliases, ListedArrangement } from "../arrangement.js";
 import type { Benefit, BenefitReason } from "../benefit.js";
 import type { Proven } from "../bundle.js";
+import type { Lost } from "../coverage.js";
 import { holderOf } from "../details.js";
 import type { Question } from "../question.js";
 import { type Cell, cells, clip, code, facts, joined, type Section } from "./model.js";
@@ -56,6 +57,14 @@ const grounds = (words: Words, it: Withholding): string =>
   it.reference.startsWith(NOT_PUBLISHED)
     ? words.t("withholding.notPublished")
     : joined([words.t(`class.${it.reason}`), clip(it.reference)], ", ");
+
+/** Names another authorization of an eligible operator that is suspended or revoked. */
+export const lostText = (words: Words, lost: Lost): string =>
+  words.t("butLost", {
+    number: lost.number,
+    scope: words.scope(lost),
+    status: words.t(`standing.${lost.standing}`),
+  });
 
 export function withheldText(words: Words, decision: Withholding): string {
   return words.t("withheld", {

@@ -16,7 +16,9 @@ use precinto_protocol::{
     genesis::is_member_id,
     proof::{Removals, question::Subject},
 };
-use precinto_wire::{ledger::AsKnown, withholdings::WithholdingAnswer};
+use precinto_wire::{
+    authorizations::AuthorizationRow, ledger::AsKnown, withholdings::WithholdingAnswer,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -24,7 +26,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{proving::to_proof_operator, queries::read_operator};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    answers::{aeo::StandingAnswer, withholdings},
+    answers::{aeo::StandingAnswer, rows::RowBuilder, withholdings},
     error::ApiError,
     http::extract::ApiQuery,
     model::ConsistencyParam,
@@ -109,6 +111,11 @@ pub(crate) struct BenefitAnswer {
     /// that is covered by its company's authorizations. The decision and any proof then refer to
     /// the head office.
     head_office: Option<String>,
+    /// For a yes, the other authorizations that are suspended or revoked. For a branch, this list
+    /// covers the branch and its head office.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    suspended_or_revoked: Vec<AuthorizationRow>,
     #[serde(flatten)]
     as_of: AsKnown,
 }
@@ -162,7 +169,7 @@ pub(crate) async fn benefit(
         &state.member,
         &caller,
         requested_identifier,
-        &query.member,
+        (&query.member, Some(query.role)),
         query.as_of,
     )
     .await?;
@@ -203,7 +210,15 @@ pub(crate) async fn benefit(
             choose_proof_identifier(&lookup, &query, mra, &answer)?
         };
         let parties = mra.map_or(&[][..], |it| &it.terms.parties);
-        let claims = proofs::benefit_claims(&*node, proof_operator.tag, &query.mra, parties)?;
+        let mut claims = proofs::benefit_claims(&*node, proof_operator.tag, &query.mra, parties)?;
+        // The proof is about one establishment, but its yes also names a suspension of the other.
+        let of_other = lookup
+            .suspended_or_revoked
+            .iter()
+            .filter(|it| answer.is_due() && !authorizations.contains(it));
+        claims.extend(of_other.map(|StandingAuthorization { authorization: it, .. }| {
+            proofs::authorization_claim(&it.operator, &it.member, &it.number)
+        }));
         let details = names
             .disclose(&state.member, keys.iter().map(|it| (it, &*proof_operator.identifier)))
             .await?;
@@ -237,7 +252,11 @@ pub(crate) async fn benefit(
             answer.as_of,
         )
     };
+    let rows =
+        RowBuilder { names: Names::default(), removals: removals.clone(), as_of: answer.as_of };
+    let lost = lookup.suspended_or_revoked.iter().filter(|_| answer.is_due());
     let answer = BenefitAnswer {
+        suspended_or_revoked: lost.map(|it| rows.authorization(it.clone())).collect(),
         withheld: answer.authorization.as_ref().and_then(withholding_for),
         due: answer.is_due(),
         reason: answer.reason_name().into(),

@@ -3,11 +3,18 @@
 use axum::{Json, extract::State};
 use precinto_member::{
     as_of::{AsKnownExt, AsOfExt},
+    names::Names,
     withholdings::extender::{NameRequirement, Snapshot},
 };
-use precinto_protocol::aeo::{self, query::NumberQuery, verdict::Inquiry};
+use precinto_protocol::aeo::{
+    self,
+    query::NumberQuery,
+    verdict::{Inquiry, suspended_or_revoked},
+};
 use precinto_wire::{
-    authorizations::ArrangementEligibility, ledger::AsKnown, withholdings::WithholdingAnswer,
+    authorizations::{ArrangementEligibility, AuthorizationRow},
+    ledger::AsKnown,
+    withholdings::WithholdingAnswer,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -16,7 +23,10 @@ use utoipa::{IntoParams, ToSchema};
 use super::queries::find_by_number;
 use crate::{
     access::read_audit::ReadAudit,
-    answers::{rows::arrangement_eligibility, withholdings},
+    answers::{
+        rows::{RowBuilder, arrangement_eligibility},
+        withholdings,
+    },
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::ConsistencyParam,
@@ -50,6 +60,11 @@ pub(crate) struct EligibilityAnswer {
     arrangements: Vec<ArrangementEligibility>,
     /// This member's withholding of the operator's benefits, if one is in force.
     withheld: Option<WithholdingAnswer>,
+    /// If the authorization is eligible, its holder's other authorizations that are suspended or
+    /// revoked.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    suspended_or_revoked: Vec<AuthorizationRow>,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
     issuer_left_ms: Option<u64>,
     #[serde(flatten)]
@@ -86,13 +101,21 @@ pub(crate) async fn eligibility(
         state.member.extender.snapshot(NameRequirement::Unneeded).await?;
     let inquiry = Inquiry::new(party.clone(), as_of);
     let verdict = inquiry.verdict(std::slice::from_ref(&with_status), register.mras(), &removals);
+    let holder = with_status.authorization.operator;
+    let all = verdict
+        .iter()
+        .filter(|it| it.is_due())
+        .map(|_| register.resolve_authorizations(holder, &party, as_of));
+    let lost = suspended_or_revoked(&Vec::from_iter(all.flatten()));
     let mut arrangements = verdict.map(|it| it.arrangements).unwrap_or_default();
     arrangements.sort_by(|one, other| one.query.mra.cmp(&other.query.mra));
     let arrangements = arrangements.into_iter().map(arrangement_eligibility).collect();
     audit.record(audit_params, read_at.height, 1)?;
     let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
     let withheld = withholdings::in_force(&removals, &with_status, &[], [], &party, as_of);
+    let rows = RowBuilder { names: Names::default(), removals, as_of };
     Ok(Json(EligibilityAnswer {
+        suspended_or_revoked: lost.into_iter().map(|it| rows.authorization(it)).collect(),
         arrangements,
         withheld,
         issuer_left_ms,

@@ -352,7 +352,7 @@ impl ChangeForm {
 }
 
 /// Validates a member's reference for its decision.
-pub(in crate::routes) fn validate_reference(text: String) -> Result<String, FieldError> {
+fn validate_reference(text: String) -> Result<String, FieldError> {
     let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'/' | b'-');
     if text.len() <= MAX_REFERENCE_BYTES && text.bytes().all(allowed) {
         return Ok(text);

@@ -93,8 +93,8 @@ pub(crate) struct FoundOperatorsAnswer {
     /// Lookup tag under the channel's lookup key.
     tag: String,
     /// The identifier of the head office. Present if the requested identifier belongs to a branch
-    /// that is covered by its company's authorizations. `operators` and any proof then refer to the
-    /// head office.
+    /// that is covered by its company's authorizations. Any proof then refers to the head office.
+    /// `operators` lists both the branch and the head office, the deciding one first.
     #[serde(skip_serializing_if = "Option::is_none")]
     head_office: Option<String>,
     /// Kind of match between the identifier and an operator, as in a list check: `identifier`,
@@ -185,7 +185,7 @@ pub(crate) async fn find(
         &state.member,
         &caller,
         requested_identifier,
-        &node.member(),
+        (&node.member(), None),
         Some(times.times()),
     )
     .await?;
@@ -247,7 +247,7 @@ async fn matched_operators(
     direct_matches: Vec<FoundOperator>,
 ) -> Result<Vec<FoundOperator>, ApiError> {
     let mut operators: Vec<FoundOperator> = Vec::new();
-    for tag_match in &lookup.found {
+    for tag_match in lookup.found.iter().chain(&lookup.others) {
         let tag_query =
             FindQuery { tag: tag_match.tag, as_of: Some(lookup.as_of.times()), ..query.clone() };
         let candidates = match tag_match.tag == query.tag {

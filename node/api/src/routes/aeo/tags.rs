@@ -42,8 +42,9 @@ struct TagLookup {
     /// The tag of the identifier, and the tag of its equivalent if it has one: the same number
     /// written as a TIN or as a national tax number.
     own: Vec<String>,
-    /// For a branch, the tags of its head office. Use them unless `own` finds a valid, suspended or
-    /// withheld authorization. If only a part of the firm is withheld, ask the node.
+    /// For a branch, the tags of its head office. Their authorizations cover the branch in every
+    /// role that neither belongs to a site nor to a valid or suspended authorization under `own`.
+    /// If only a part of the firm is withheld, ask the node.
     head_office: Vec<String>,
 }
 

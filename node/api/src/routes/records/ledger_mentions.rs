@@ -3,7 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use precinto_member::withholdings::grounds::{self, GroundsLocation};
+use precinto_member::{
+    check::RegisterReader,
+    withholdings::{
+        extender::NameRequirement,
+        grounds::{self, GroundsLocation},
+    },
+};
 use precinto_protocol::{
     aeo::{AsOf, Authorization, CONTRACT, HISTORY, Transition, withholding::RecordedWithholding},
     cbor,
@@ -12,7 +18,7 @@ use precinto_register::Firm;
 use precinto_wire::mentions::{AnswerPart, LedgerMention};
 
 use super::subject_access::{Scope, format_time};
-use crate::{error::ApiError, state::AppState};
+use crate::{access::auth::Caller, error::ApiError, state::AppState};
 
 /// Named values. Each pair fills the columns `item` and `value` of one row in the table that the
 /// data subject receives.
@@ -27,22 +33,27 @@ struct Entry {
     private: Facts,
 }
 
-/// Returns the ledger's entries about `firms`.
+/// Returns the ledger's entries about `firms` and their branches.
 pub(super) async fn find_for_firms(
     state: &AppState,
+    caller: &Caller,
     firms: &[Firm],
     scope: &Scope<'_>,
 ) -> Result<Vec<LedgerMention>, ApiError> {
-    let tags = BTreeSet::from_iter(firms.iter().flat_map(|it| &it.tags));
-    if tags.is_empty() {
+    if firms.is_empty() {
         return Ok(Vec::new());
     }
-    let register = state.search.register().await?;
+    let party = state.node.member();
+    let reader = RegisterReader::new(&state.member, caller, NameRequirement::Required).await?;
+    let (reader, tags) =
+        reader.for_each(firms, |checker, firm| checker.tags_with_branches(firm, &party)).await?;
+    let tags = BTreeSet::from_iter(tags.iter().flatten());
+    let register = &reader.register;
     let time_ms = register.state().time_ms;
     let now = AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let register_entries = tags.iter().flat_map(|it| register.operator_authorizations_at(it, now));
     let authorizations = Vec::from_iter(register_entries.map(|it| it.authorization));
-    drop(register);
+    drop(reader);
     let mut mentions = Vec::new();
     for authorization in &authorizations {
         mentions.push(authorization_mention(state, authorization, scope).await?);

@@ -134,7 +134,7 @@ pub(crate) async fn find(
         includes_selection: params.include_selection == Some(true),
     };
     let ledger = match cursor {
-        Hash::ZERO => ledger_mentions::find_for_firms(&state, &firms, &scope).await?,
+        Hash::ZERO => ledger_mentions::find_for_firms(&state, &caller, &firms, &scope).await?,
         _ => Vec::new(),
     };
     let mut records: Vec<_> = page.documents.iter().map(|it| it.record.clone()).collect();

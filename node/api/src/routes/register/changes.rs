@@ -11,7 +11,7 @@ use precinto_member::{
         change_groups::{GroupId, take_groups},
         open::{
             open_agreements, open_arrangements, open_changes, open_extensions, open_losses,
-            open_withholdings,
+            open_namesakes, open_withholdings,
         },
         results::{OpenResults, open_results, record_shown_findings},
     },
@@ -34,6 +34,7 @@ use precinto_wire::{
         TypeAndRole,
     },
     findings::FindingNotice,
+    withholdings::NamesakeNotice,
 };
 use serde::Deserialize;
 use serde_json::json;
@@ -159,22 +160,38 @@ pub(crate) async fn list(
             view.removals,
         )
     };
+    let overview = &reader.extended.overview;
     let withholding_logs = open_withholdings(&view, &watch);
     let withholdings = Vec::from_iter(
         withholding_logs
             .iter()
             .take(other_limit)
-            .map(|it| WithholdingHistory::from_log(it, register, now)),
+            .map(|it| WithholdingHistory::from_log(it, register, (&member, overview), now)),
     );
     let total_withholdings = withholding_logs.len();
     let is_supervisor = caller.require(Role::Supervisor).is_ok();
     // An extension applies one of this member's withholdings to a linked operator.
-    let extension_logs = if is_supervisor { open_extensions(&view, &watch) } else { Vec::new() };
+    let is_announced = |operator| {
+        let extensions = overview.extensions_to(&operator);
+        let is_announced = |it: &_| state.member.announced.contains(operator, it);
+        // An ended extension has had its notice, unless nothing else covers the operator.
+        let is_in_force = extensions.iter().any(|it| it.until_ms.is_none());
+        extensions.iter().filter(|it| it.until_ms.is_none() == is_in_force).all(is_announced)
+    };
+    let (extension_logs, mut namesakes) = match is_supervisor {
+        true => (
+            open_extensions(&view, &watch, is_announced),
+            open_namesakes(&view, &watch, &reader.extended.namesakes),
+        ),
+        false => Default::default(),
+    };
+    let total_namesakes = namesakes.len();
+    namesakes.truncate(other_limit);
     let extensions = Vec::from_iter(
         extension_logs
             .iter()
             .take(other_limit)
-            .map(|it| WithholdingHistory::from_log(it, register, now)),
+            .map(|it| WithholdingHistory::from_log(it, register, (&member, overview), now)),
     );
     let total_extensions = extension_logs.len();
     let to_open_change = |change| {
@@ -234,6 +251,7 @@ pub(crate) async fn list(
     let shown_authorizations = shown_authorizations.chain(
         withholdings.iter().chain(&extensions).flat_map(WithholdingHistory::shown_authorizations),
     );
+    let shown_authorizations = shown_authorizations.chain(namesakes.iter().flatten());
     let all_holders =
         findings.iter().chain(&own_findings).map(|(_, holders)| holders).chain(&holders).flatten();
     let (names, removals) = reader
@@ -249,7 +267,11 @@ pub(crate) async fn list(
     audit.record(
         names.extend_audit_params(json!({ "findings": finding_ids })),
         height,
-        undismissed.len() + withholdings.len() + extensions.len() + finding_ids.len(),
+        undismissed.len()
+            + withholdings.len()
+            + extensions.len()
+            + namesakes.len()
+            + finding_ids.len(),
     )?;
     record_shown_findings(&state.member, &caller, read_versions).await?;
     let can_list_findings = total_findings.is_some() && limit > 0;
@@ -321,6 +343,12 @@ pub(crate) async fn list(
         total_withholdings,
         extensions: extensions.iter().map(|it| it.row(&rows)).collect(),
         total_extensions,
+        namesakes: namesakes
+            .iter()
+            .map(|pair| pair.each_ref().map(|it| rows.withheld_authorization(it)))
+            .map(|[authorization, withheld]| NamesakeNotice { authorization, withheld })
+            .collect(),
+        total_namesakes,
         agreements,
         results: results.collect(),
         total_results,

@@ -291,7 +291,8 @@ struct ProofRow {
     deciding_authorization: Option<(String, String)>,
 }
 
-fn proof_row((entry, checked): (String, CheckedEntry), register: &Register) -> ProofRow {
+fn proof_row((entry, mut checked): (String, CheckedEntry), register: &Register) -> ProofRow {
+    checked.subjects.append(&mut checked.branch_subjects);
     let deciding_authorization =
         checked.verdict.as_ref().map(|it| issuer_and_number(&it.authorization.authorization));
     let alias_targets =

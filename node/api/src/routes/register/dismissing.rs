@@ -8,7 +8,7 @@ use precinto_member::{
     as_of::AsOfExt,
     audit::{Act, Kind},
     notices::{
-        open::{agreement_key, cause_key, dismissal_key, mra_key},
+        open::{agreement_key, cause_key, dismissal_key, mra_key, namesake_key},
         results::{finding_key, findings_list_key, open_results},
         watching::{MAX_WATCHED_OPERATORS, Watch},
     },
@@ -61,6 +61,10 @@ pub(crate) struct DismissForm {
     /// dismisses them.
     #[serde(default)]
     withholdings: Vec<DismissedWithholding>,
+    /// The lookup tags of operators that have the name of a withheld operator. `until_ms` never
+    /// dismisses them.
+    #[serde(default)]
+    namesakes: Vec<String>,
     /// Dismiss every change up to this ledger time. Pass the `time_ms` of the response that the
     /// caller has seen. If this request omits `findings`, all findings up to this time are
     /// dismissed too. They disappear from the `findings` list of `/v1/aeo/changes`, but remain in
@@ -217,7 +221,16 @@ pub(crate) async fn dismiss(
         false => state.member.extender.removals().await?,
     };
     let withholdings = removals.withholdings();
+    let mut namesake_keys = Vec::new();
+    for text in &form.namesakes {
+        let operator = fields::hash("namesakes", text)?;
+        if !state.search.register().await?.has_operator(&operator) {
+            return Err(ApiError::field("namesakes", "names no operator"));
+        }
+        namesake_keys.push(namesake_key(&operator));
+    }
     state.member.watch_lists.change(caller.name(), |watch: &mut Watch| {
+        watch.withholdings.extend(namesake_keys.into_iter().map(|it| (it, ledger_state.time_ms)));
         for &DismissedWithholding { ref party, ref operator, recorded_ms } in &form.withholdings {
             let as_of = aeo::AsOf { effective_ms: recorded_ms, recorded_ms };
             let operator = fields::hash("operator", operator)?;

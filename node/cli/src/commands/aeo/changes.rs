@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 use clap::Args;
 use precinto_client::{Client, Request};
 
-use precinto_wire::withholdings::WithholdingRow;
 use precinto_wire::{
     changes::{AgreementNotice, ChangesAnswer, StatusChange},
     findings::{FindingAnswer, FindingGaps, FindingNotice},
 };
 use serde_json::{Value, json};
 
-use super::{check::yes_or_no, own_findings, results, withholding};
+use super::{check::yes_or_no, own_findings, results, withheld_firms, withholding};
 use crate::{
     commands::network::print_as_of,
     exit::Failure,
@@ -66,6 +65,7 @@ impl Changes {
                 + notices.arrangements.len()
                 + notices.withholdings.len()
                 + notices.extensions.len()
+                + notices.namesakes.len()
                 + notices.agreements.len();
             output::notice(format_args!(
                 "Dismissed {}{}",
@@ -116,6 +116,10 @@ async fn dismiss_remaining_notices(client: &Client, notices: &ChangesAnswer) -> 
     let own_findings = notices.own_findings.iter().map(own_dismissal);
     let lists = [
         ("withholdings", Vec::from_iter(withholdings)),
+        (
+            "namesakes",
+            notices.namesakes.iter().map(|it| json!(it.authorization.operator)).collect(),
+        ),
         ("agreements", agreements.collect()),
         ("findings", notices.results.iter().map(results::dismissal).chain(own_findings).collect()),
     ];
@@ -180,7 +184,13 @@ fn describe(change: &StatusChange) -> String {
     let ineligibility_reason =
         ineligibility_reason.filter(|it| !["own-authorization", "no-arrangement"].contains(it));
     match (&change.valid_instead, ineligibility_reason) {
-        (Some(other), _) => format!("lost; {} is valid", other.number),
+        (Some(other), _) => format!(
+            "lost {}; {} is valid for {} as {}",
+            change.authorization.types.join("+"),
+            other.number,
+            other.types.join("+"),
+            other.roles.join("+")
+        ),
         _ if change.lost => lost_or_gained.into(),
         (_, Some(reason)) => format!("regained; not eligible now: {reason}"),
         _ => "regained".into(),
@@ -261,18 +271,8 @@ fn print_changes(notices: &ChangesAnswer) {
         ));
     }
     withholding::print(&notices.withholdings, false);
-    if !notices.extensions.is_empty() {
-        output::line(format_args!(
-            "Your withholdings extend to these linked operators. If one is another firm, release it with `precinto aeo lift`. \
-             For an extension that has ended, add --effective with its first day."
-        ));
-        // An extension is a withholding that was applied to a linked operator. If one has ended,
-        // also print the earlier decisions. The last entry alone would not show when the extension
-        // applied.
-        let is_ended =
-            |row: &WithholdingRow| row.last.action == "lift" || row.last.extends.is_none();
-        withholding::print(&notices.extensions, notices.extensions.iter().any(is_ended));
-    }
+    withheld_firms::print_extensions(&notices.extensions);
+    withheld_firms::print_namesakes(&notices.namesakes);
     for AgreementNotice { agreement, partner, change, changed_ms } in &notices.agreements {
         output::line(format_args!(
             "{partner} {change} the sharing agreement {agreement} at {} UTC: no records are exchanged with {partner} under it",
@@ -285,6 +285,7 @@ fn print_changes(notices: &ChangesAnswer) {
     let more_hint = if notices.changes.len() < notices.total
         || notices.withholdings.len() < notices.total_withholdings
         || notices.extensions.len() < notices.total_extensions
+        || notices.namesakes.len() < notices.total_namesakes
         || notices.results.len() < total_results
         || notices.own_findings.len() < notices.total_own_findings
     {
@@ -299,6 +300,7 @@ fn print_changes(notices: &ChangesAnswer) {
                 + notices.arrangements.len()
                 + notices.total_withholdings
                 + notices.total_extensions
+                + notices.total_namesakes
                 + notices.agreements.len(),
             "change"
         ),

@@ -10,7 +10,10 @@ use precinto_records::{Declaration, Problem};
 use precinto_wire::{additions, findings::FindingGaps};
 use serde_json::{json, value::RawValue};
 
-use super::{changes::finding_cells, check::result_cells};
+use super::{
+    changes::finding_cells,
+    check::{eligible_cell, result_cells},
+};
 use crate::{
     commands::{
         lookout,
@@ -134,6 +137,7 @@ fn print(checked: &[additions::Declaration<Fault>]) {
             let unchecked = || ["-", "-", "role-not-checked", "", "", "", ""].map(String::from);
             let [matched, eligible, reason, member, number, standing, name] =
                 operator.result.as_ref().map_or_else(unchecked, result_cells);
+            let eligible = operator.result.as_ref().map_or(eligible, eligible_cell);
             let role = operator.role.clone();
             let name = output::plain(&name);
             table.row([

@@ -10,7 +10,11 @@ use precinto_client::{
         OperatorHit,
     },
 };
-use precinto_wire::{additions, checks::CheckRow, withholdings::WithholdingAnswer};
+use precinto_wire::{
+    additions,
+    checks::{CheckRow, CheckedAnswer},
+    withholdings::WithholdingAnswer,
+};
 use serde_json::{Value, json};
 
 use super::{
@@ -192,6 +196,10 @@ impl Eligibility {
             .retain(|it| self.member.as_ref().is_none_or(|member| *member == it.member));
         let is_number = search.matches.operators.iter().any(|it| it.number == number);
         let row = if is_number { None } else { check_text(client, &text, &query_options).await? };
+        let checked =
+            row.as_ref().map(Received::decode::<CheckRow>).transpose()?.map(|it| it.result);
+        let mut lost =
+            checked.as_ref().map(|it| it.suspended_or_revoked.clone()).unwrap_or_default();
         let mut hits = match &row {
             Some(row) => {
                 let authorizations = row.result.authorization.iter().chain(&row.result.others);
@@ -217,6 +225,9 @@ impl Eligibility {
             let mut eligibility =
                 client.aeo_eligibility(&member, &number, &query_options).keep_json().await?;
             let newer_fields: additions::Eligibility = eligibility.decode()?;
+            if row.is_none() && lost.is_empty() {
+                lost = newer_fields.suspended_or_revoked;
+            }
             let mut withheld =
                 newer_fields.withheld.map(|it| eligibility.part("withheld", |_| Some(it)));
             // `row` is the result for the text that the user entered, and `eligibility` is the
@@ -230,6 +241,9 @@ impl Eligibility {
                 let decision = row.decode::<CheckRow>()?.result.decision;
                 withheld = Some(row.part("withheld", |_| decision.withheld));
             }
+            if let Some(checked) = checked.as_ref().filter(|it| it.authorization.is_some()) {
+                restrict_to_coverage(&mut eligibility.value, (&member, &number), checked);
+            }
             results.push(EligibilityResult { lookup, eligibility, withheld });
         }
         // `due` means that the operator is eligible for benefits under the arrangement.
@@ -240,6 +254,7 @@ impl Eligibility {
             let results: Vec<_> = results.iter().map(EligibilityResult::to_json).collect();
             output::json(&json!({
                 "due": is_eligible, "results": results, "as_of": as_of, "similar": search.similar, "flaw": search.flaw,
+                "suspended_or_revoked": lost,
             }));
         } else if let Some(as_of) = &as_of {
             for EligibilityResult { lookup, eligibility, withheld } in &results {
@@ -252,15 +267,44 @@ impl Eligibility {
                     .await?
                     .print();
             }
+            if !lost.is_empty() {
+                output::line(format_args!("BUT {}", super::check::describe_statuses(&lost)));
+            }
             let issuers =
                 results.iter().map(|it| &it.lookup.authorization.public.authorization.member);
             print_former_members(client, issuers.collect()).await?;
             print_as_known(as_of);
         } else {
             print_matches(&text, &[], &[]);
+            if let Some(note) = checked.as_ref().and_then(super::check::related_note) {
+                output::line(format_args!("This is {note}"));
+            }
             print_suggestions(&search, &search.decode::<additions::Search>()?);
         }
         crate::cut_off::check_outcome(self.check, is_eligible)
+    }
+}
+
+/// Removes the roles in which an authorization is eligible, but not for the checked text. A head
+/// office's authorization covers a branch in only some of its roles.
+fn restrict_to_coverage(
+    eligibility: &mut EligibilityAnswer,
+    (member, number): (&str, &str),
+    checked: &CheckedAnswer,
+) {
+    // An older node does not say what a yes covers.
+    if checked.matched == "number" || (checked.decision.eligible && checked.covers.is_empty()) {
+        return;
+    }
+    let covers = checked.covers.iter().filter(|it| it.member == member && it.number == number);
+    let roles = Vec::from_iter(covers.flat_map(|it| &it.roles));
+    for arrangement in eligibility.arrangements.iter_mut().filter(|it| it.due) {
+        arrangement.roles.retain(|it| roles.contains(&it));
+        if arrangement.roles.is_empty() {
+            arrangement.due = false;
+            arrangement.reason = "role-not-held".into();
+            arrangement.types.clear();
+        }
     }
 }
 

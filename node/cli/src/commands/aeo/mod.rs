@@ -16,6 +16,7 @@ mod results;
 pub mod scheduled;
 pub mod show;
 pub mod watch;
+mod withheld_firms;
 pub mod withholding;
 
 use std::path::PathBuf;

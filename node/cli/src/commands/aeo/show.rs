@@ -215,7 +215,8 @@ fn authorizations(response: &DetailedFound) -> impl Iterator<Item = &Detailed> {
 fn print_head_office_note(head_office: Option<&str>, json: bool) {
     if !json && let Some(head_office) = head_office {
         output::line(format_args!(
-            "The identifier is that of a branch; the result is that of its head office, {head_office}"
+            "The identifier is that of a branch, for which its head office {head_office} decides. \
+             A head office covers no branch in a site's role, such as warehouse-keeper, or in the branch's own roles"
         ));
     }
 }
@@ -507,15 +508,16 @@ impl Benefit {
             if let Some(description) = extra_fields.withheld.as_ref().map(withholding::describe) {
                 output::line(format_args!("{description}"));
             }
+            if !extra_fields.suspended_or_revoked.is_empty() {
+                let lost = super::check::describe_statuses(&extra_fields.suspended_or_revoked);
+                output::line(format_args!("BUT {lost}"));
+            }
             if let Some(standing) = &response.authorization {
                 Schedule::read(client, &standing.authorization, &response.as_of).await?.print();
             }
             print_as_known(&response.as_of);
         }
         print_head_office_note(extra_fields.head_office.as_deref(), json);
-        if let Some(head_office) = extra_fields.head_office {
-            query.identifier = head_office;
-        }
         // Clear the times that the user specified. `write_answer` takes both times from the
         // response instead, so that the proof matches the printed result.
         query.date = None;

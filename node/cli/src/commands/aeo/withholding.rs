@@ -18,7 +18,7 @@ use precinto_wire::{
 };
 use serde_json::json;
 
-use super::args::normalized_number;
+use super::{args::normalized_number, withheld_firms};
 use crate::{
     TRANSACTION_TIMEOUT,
     commands::tx,
@@ -71,7 +71,15 @@ impl Decision {
         let Decision { number, issuer, reason, reference, result, effective } = self;
         unconfirmed::set_change(Change::Grounds);
         let class = reason.to_string();
-        let body = WithholdingForm { number, member: issuer, class, reference, result, effective };
+        let body = WithholdingForm {
+            number,
+            member: issuer,
+            class,
+            reference,
+            result,
+            effective,
+            ends: None,
+        };
         let path = [&PATH[..], if withholds { &[] } else { &["lift"] }].concat();
         let wait = [
             ("wait", "committed".to_owned()),
@@ -222,9 +230,17 @@ impl List {
         if json {
             output::json(&json!({ "withholdings": rows }));
         } else {
-            print(&rows, self.all);
             let open_count = rows.iter().filter(|it| it.last.action == "withhold").count();
-            output::line(format_args!("Open withholdings: {open_count}"));
+            let (by_firm, others): (Vec<_>, Vec<_>) =
+                rows.iter().cloned().partition(|it| it.firm.is_some() && !self.all);
+            let firm_count = withheld_firms::print_firms(&by_firm);
+            print(&others, self.all);
+            let firms =
+                (firm_count > 0).then(|| format!(". Firms that you withhold: {firm_count}"));
+            output::line(format_args!(
+                "Open withholdings: {open_count}{}",
+                firms.unwrap_or_default()
+            ));
             crate::cut_off::print_warning();
         }
         warn_of_unrecorded_extensions(rows.iter());
@@ -319,11 +335,11 @@ fn shown_grounds(decision: &WithholdingAnswer, if_missing: &str) -> (String, Str
     }
 }
 
-fn describe_authorization(authorization: &WithheldAuthorization) -> String {
+pub(super) fn describe_authorization(authorization: &WithheldAuthorization) -> String {
     format!("{} of {} ({})", authorization.number, authorization.member, authorization.standing)
 }
 
-fn describe_authorizations(authorizations: &[WithheldAuthorization]) -> String {
+pub(super) fn describe_authorizations(authorizations: &[WithheldAuthorization]) -> String {
     Vec::from_iter(authorizations.iter().map(describe_authorization)).join(", ")
 }
 

@@ -4,7 +4,10 @@
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
-    aeo::{self, AsOf, Date, PublicIdentifier, Standing, proven::ProvenOperators},
+    aeo::{
+        self, AsOf, Date, PublicIdentifier, Standing,
+        proven::{ProvenOperators, read_history},
+    },
     hash::Hash,
     proof::{
         ProofBundle, Proven, Removals,
@@ -126,6 +129,15 @@ impl<'a> VerifiedFile<'a> {
                 .any(|tag| self.is_withheld(tag, party, question.as_of))
         {
             answer.withheld_by.insert(party.clone());
+        }
+        if matches!(question.subject, question::Subject::Benefit { .. }) {
+            // Beside the operator's authorizations, the file may have those of its branch.
+            let contract = self.ctx.trust_file.contracts.get(aeo::CONTRACT).copied();
+            let records = self.file.bundle.listings().flat_map(|it| it.records());
+            let all = records
+                .filter(|it| Some(it.key.contract()) == contract)
+                .filter_map(|it| aeo::standing(&read_history(&it.value)?, question.as_of));
+            answer.suspended_or_revoked = aeo::verdict::suspended_or_revoked(&Vec::from_iter(all));
         }
         Ok(answer)
     }

@@ -38,6 +38,9 @@ pub(super) struct Entry {
     pub(super) entry: String,
     pub(super) subject: String,
     pub(super) answer: String,
+    /// For a yes, the text that people read instead of `answer`.
+    #[serde(skip)]
+    pub(super) qualified_answer: Option<String>,
     /// Whether the operator is eligible; `None` if that is not proven.
     #[serde(skip)]
     pub(super) yes: Option<bool>,
@@ -92,6 +95,13 @@ impl Description {
     }
 }
 
+impl Entry {
+    /// Returns the answer for people.
+    pub(super) fn own_answer(&self) -> &str {
+        self.qualified_answer.as_ref().unwrap_or(&self.answer)
+    }
+}
+
 impl Conclusion {
     /// Returns the entry of a list that has only one. Such a list is a proof about one operator.
     pub(super) fn sole_entry(&self) -> Option<&Entry> {
@@ -100,8 +110,8 @@ impl Conclusion {
 
     /// Returns the answer for people. The JSON output has `answer` instead.
     pub(super) fn headline(&self) -> &str {
-        let answer = self.sole_entry().map_or(&self.answer, |it| &it.answer);
-        self.qualified_answer.as_ref().unwrap_or(answer)
+        let answer = self.sole_entry().map_or(&*self.answer, Entry::own_answer);
+        self.qualified_answer.as_deref().unwrap_or(answer)
     }
 
     /// Stops a report from counting this answer as a yes. A no stays a no.
@@ -146,8 +156,14 @@ impl Conclusion {
             Table::new(["ROW", "ANSWER", "LINK TO ENTRY", "AUTHORIZATION", "ENTRY (NOT SIGNED)"]);
         for (row_number, entry) in (1_usize..).zip(self.listed_entries()) {
             table.row(
-                [&*row_number.to_string(), &entry.answer, entry.link, &entry.subject, &entry.entry]
-                    .map(Into::into),
+                [
+                    &*row_number.to_string(),
+                    entry.own_answer(),
+                    entry.link,
+                    &entry.subject,
+                    &entry.entry,
+                ]
+                .map(Into::into),
             );
         }
         if !table.is_empty() {

@@ -2,7 +2,10 @@
 
 use precinto_client::{Client, types::Identifier};
 use precinto_protocol::{
-    aeo::{self, AeoType, AsOf, PublicIdentifier, SupplyChainRole, verdict::Inquiry},
+    aeo::{
+        self, AeoType, AsOf, PublicIdentifier, SupplyChainRole,
+        verdict::{self, Inquiry},
+    },
     proof::{
         ProofBundle, ProofError, Proven,
         list::{ListPart, ListProof, ListRow, MAX_LIST_BYTES, ProvenRow, Tie},
@@ -10,6 +13,7 @@ use precinto_protocol::{
     records::details,
     state::StateKey,
 };
+use precinto_wire::checks::Coverage;
 use serde::Serialize;
 
 use super::{
@@ -18,12 +22,16 @@ use super::{
     current,
     description::{Conclusion, Description, Entry},
     newest::{Query, QueryKind, VerifiedPart, operator_state_key},
-    question::{authorization_title, cut_off_clause},
+    question::{authorization_title, cut_off_clause, describe_status},
     refusal_failure, report,
     signers::{self, chain_failure, chain_or_lookup_key_failure},
     trust::{self, TrustFile},
 };
-use crate::{commands::aeo::check::truncate_cell, exit::Failure, output};
+use crate::{
+    commands::aeo::check::{describe_coverage, truncate_cell},
+    exit::Failure,
+    output,
+};
 
 /// The verified result of a list proof.
 #[derive(Serialize)]
@@ -57,6 +65,12 @@ struct ShownRow<'a> {
     /// The kind of evidence that links the entry to the authorization.
     tie: Option<&'static str>,
     identifiers: Vec<Identifier>,
+    /// The types and roles for which the row is eligible.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    covers: Vec<Coverage>,
+    /// For an eligible row, the operator's other authorizations that are suspended or revoked.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    suspended_or_revoked: Vec<String>,
 }
 
 impl Verify {
@@ -199,6 +213,12 @@ impl<'a> ShownRow<'a> {
         let authorization =
             result.verdict.as_ref().map(|(verdict, _)| &verdict.authorization.authorization);
         let identifier = |PublicIdentifier { scheme, value }| Identifier { scheme, value };
+        let coverage = |it: &verdict::Coverage| Coverage {
+            member: it.member.clone(),
+            number: it.number.clone(),
+            types: it.types.iter().map(ToString::to_string).collect(),
+            roles: it.roles.iter().map(ToString::to_string).collect(),
+        };
         ShownRow {
             entry: &row.entry,
             matched: &row.matched,
@@ -211,6 +231,8 @@ impl<'a> ShownRow<'a> {
             standing: result.verdict.as_ref().map(|(_, status)| *status),
             tie: result.tie.map(Tie::name),
             identifiers: result.identifiers.iter().cloned().map(identifier).collect(),
+            covers: result.covers.iter().map(coverage).collect(),
+            suspended_or_revoked: result.suspended_or_revoked.iter().map(describe_status).collect(),
         }
     }
 
@@ -220,6 +242,13 @@ impl<'a> ShownRow<'a> {
             Some(false) => format!("NOT ELIGIBLE: {}", self.reason),
             None => format!("NOT PROVEN: {}", self.reason),
         }
+    }
+
+    /// Returns the answer for people, in which a yes says what it covers.
+    fn qualified_answer(&self) -> Option<String> {
+        let but = self.suspended_or_revoked.iter().map(|it| format!(", BUT {it}"));
+        let covers = Some(describe_coverage(&self.covers)).filter(|it| !it.is_empty())?;
+        Some(output::plain(&format!("ELIGIBLE: {covers}{}", String::from_iter(but))))
     }
 
     /// Returns the notes of a proof that has only this row.
@@ -247,6 +276,7 @@ impl<'a> ShownRow<'a> {
             entry: truncate_cell(self.entry),
             subject: Vec::from_iter(authorization.into_iter().chain(identifiers)).join(", "),
             answer: self.answer(),
+            qualified_answer: self.qualified_answer(),
             yes: self.eligible,
             link: self.tie.or(self.number.map(|_| "officer's claim")).unwrap_or("-"),
             overtaken: None,

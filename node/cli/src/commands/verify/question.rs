@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
-    aeo::{AsOf, Date, StandingAuthorization},
+    aeo::{AsOf, Authorization, Date, StandingAuthorization},
     proof::{
         list::Tie,
         question::{Named, ProvenAnswer, Question, Subject},
@@ -40,11 +40,23 @@ pub(super) struct AnsweredQuestion {
     /// The parties that withhold the benefits of the valid authorization in a status proof.
     #[serde(skip)]
     pub(super) withheld_by: BTreeSet<String>,
+    /// For a benefit that is due, the operator's other authorizations that are suspended or
+    /// revoked.
+    #[serde(skip)]
+    pub(super) suspended_or_revoked: Vec<StandingAuthorization>,
 }
 
 /// Formats an authorization's number and issuer, followed by the holder's name if it is known.
 pub(super) fn authorization_title(issuer: &str, number: &str, name: Option<&str>) -> String {
     plain(&format!("{number} of {issuer}{}", name.map(|it| format!(" ({it})")).unwrap_or_default()))
+}
+
+/// Describes an authorization with its terms and its status.
+pub(super) fn describe_status(standing: &StandingAuthorization) -> String {
+    let Authorization { member, number, terms, .. } = &standing.authorization;
+    let types = Vec::from_iter(terms.types.iter().map(|it| it.name())).join("+");
+    let roles = Vec::from_iter(terms.roles.iter().map(|it| it.name())).join("+");
+    plain(&format!("{number} of {member} ({types} as {roles}) is {}", standing.standing.name()))
 }
 
 /// Returns the clause ", according to data recorded by ..." if the question's *cut-off* is before
@@ -139,6 +151,7 @@ impl AnsweredQuestion {
                 .map(|it| format!("{} {}", it.scheme, it.value)),
             asked: question.clone(),
             withheld_by: BTreeSet::new(),
+            suspended_or_revoked: Vec::new(),
         }
     }
 
@@ -155,6 +168,17 @@ impl AnsweredQuestion {
             (_, Some(true)) => "VALID".into(),
             (_, Some(false)) => format!("NOT VALID: {reason}"),
         }
+    }
+
+    /// Returns the answer for people if a benefit is due. It says what the yes covers.
+    fn qualified_yes(&self) -> Option<String> {
+        let (Subject::Benefit { aeo_type, role, .. }, Some(true)) = (&self.asked.subject, self.yes)
+        else {
+            return None;
+        };
+        let but =
+            self.suspended_or_revoked.iter().map(|it| format!(", BUT {}", describe_status(it)));
+        Some(format!("ELIGIBLE: {aeo_type} as {role}{}", String::from_iter(but)))
     }
 
     /// Formats the question as a sentence.
@@ -233,7 +257,8 @@ impl AnsweredQuestion {
             subject: self.subject(),
             question: self.sentence(proof_time_ms),
             answer: self.verdict(),
-            qualified_answer: withheld_answer(&self.withheld_by, &self.reason),
+            qualified_answer: withheld_answer(&self.withheld_by, &self.reason)
+                .or_else(|| self.qualified_yes()),
             yes: self.yes.map(|yes| yes && self.withheld_by.is_empty()),
             notes: Vec::from_iter(self.identifier_evidence(has_lookup_key)),
             ..Conclusion::default()

@@ -76,7 +76,8 @@ impl Subject {
             Subject::Operator { name, head_office: Some(head_office_id), .. } => (
                 "another-operator",
                 format!("{name}, which is a branch of {head_office_id}"),
-                "a branch shares the authorization of its head office: specify that identifier",
+                "specify the head office's identifier. Its authorization covers the branch, except in a site's role, such as \
+                 warehouse-keeper, and in the roles of the branch's own authorizations",
             ),
             Subject::Operator { name, .. } => (
                 "another-operator",

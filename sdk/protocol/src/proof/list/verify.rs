@@ -8,15 +8,17 @@ use super::{
 };
 use crate::{
     aeo::{
-        AsOf, Authorization, Date, Mra, PublicIdentifier, identifier,
+        AsOf, Authorization, Date, Mra, PublicIdentifier, StandingAuthorization,
+        establishment::{head_office, reduced_for_branch},
+        identifier,
         proven::{ProvenOperators, read_arrangements},
-        verdict::{Inquiry, Verdict},
+        verdict::{Coverage, Inquiry, Verdict, suspended_or_revoked},
     },
     proof::{ChainError, ProofBundle, ProofError, Proven, Removals, Verifier, details::Details},
 };
 
-/// Maximum number of subjects (lookup tags) per row. Nodes write at most two: a national tax
-/// number, and the same number as a TIN.
+/// Maximum number of subjects (lookup tags) per row. Nodes write at most four: a national tax
+/// number, the same number as a TIN, and both for a branch's head office.
 const MAX_SUBJECTS: usize = 8;
 
 const NOT_IDENTIFIED: &str = "not-identified";
@@ -57,6 +59,12 @@ pub struct ProvenRow {
     pub identifiers: Vec<PublicIdentifier>,
     /// The holder's legal name in the issuer's record, if the file discloses it.
     pub name: Option<String>,
+    /// The types and roles for which the row is eligible.
+    #[doc(hidden)]
+    pub covers: Vec<Coverage>,
+    /// For an eligible row, the operator's other authorizations that are suspended or revoked.
+    #[doc(hidden)]
+    pub suspended_or_revoked: Vec<StandingAuthorization>,
 }
 
 /// The evidence that a list entry refers to an authorization.
@@ -87,7 +95,15 @@ impl Tie {
 
 impl ProvenRow {
     fn without_verdict(reason: &'static str) -> ProvenRow {
-        ProvenRow { reason, verdict: None, tie: None, identifiers: Vec::new(), name: None }
+        ProvenRow {
+            reason,
+            verdict: None,
+            tie: None,
+            identifiers: Vec::new(),
+            name: None,
+            covers: Vec::new(),
+            suspended_or_revoked: Vec::new(),
+        }
     }
 
     /// Whether the file has everything on which the row's result depends.
@@ -219,6 +235,11 @@ struct PartInputs {
     has_lookup_key: bool,
 }
 
+fn is_branch(subject: &ListSubject) -> bool {
+    let identifier = subject.identifier.as_ref();
+    identifier.and_then(|it| head_office(it.scheme.parse().ok()?, &it.value)).is_some()
+}
+
 impl PartInputs {
     fn decide(&self, row: &ListRow) -> ProvenRow {
         let Inquiry { party, as_of, .. } = &self.inquiry;
@@ -233,8 +254,14 @@ impl PartInputs {
         let find_authorizations = |subject: &ListSubject| {
             self.operators.authorizations(subject.tag, Some(party.as_str()), *as_of)
         };
-        let mut authorizations: Vec<_> =
-            row.subjects.iter().flat_map(find_authorizations).collect();
+        // Beside a branch, any other subject is the branch's head office.
+        let has_branch = row.subjects.iter().any(is_branch);
+        let (own_subjects, head_subjects): (Vec<_>, Vec<_>) =
+            row.subjects.iter().partition(|it| !has_branch || is_branch(it));
+        let own = Vec::from_iter(own_subjects.iter().copied().flat_map(find_authorizations));
+        let head = Vec::from_iter(head_subjects.iter().copied().flat_map(find_authorizations));
+        let reduced_head = reduced_for_branch(&head, &own);
+        let mut authorizations = [&own[..], &reduced_head].concat();
         // `row.only` is set if the entry is an authorization number. Other authorizations of the
         // same operator are then ignored.
         if let Some((member, number)) = &row.only {
@@ -252,16 +279,26 @@ impl PartInputs {
             return ProvenRow::without_verdict(UNPROVEN);
         }
         let mut result = ProvenRow::without_verdict("no-authorization");
-        if self.has_lookup_key && row.only.is_none() {
-            result.identifiers.extend(row.subjects.iter().filter_map(|it| it.identifier.clone()));
-        }
         let queried_tags = Vec::from_iter(row.subjects.iter().map(|it| it.tag));
-        if let Some(verdict) =
-            self.inquiry.verdict_for(&queried_tags, &authorizations, mras, removals)
-        {
+        let mut verdicts =
+            self.inquiry.verdicts_for(&queried_tags, &authorizations, mras, removals);
+        result.covers = Coverage::of(&verdicts);
+        let verdict = verdicts.pop();
+        let subjects = match &verdict {
+            None => Vec::from_iter(&row.subjects),
+            Some(verdict) if own.contains(&verdict.authorization) => own_subjects,
+            Some(_) => head_subjects,
+        };
+        if self.has_lookup_key && row.only.is_none() {
+            result.identifiers.extend(subjects.iter().filter_map(|it| it.identifier.clone()));
+        }
+        if let Some(verdict) = verdict {
+            if verdict.is_due() {
+                result.suspended_or_revoked = suspended_or_revoked(own.iter().chain(&head));
+            }
             let deciding_authorization = &verdict.authorization.authorization;
             result.reason = verdict.reason();
-            result.tie = self.find_tie(row, deciding_authorization);
+            result.tie = self.find_tie(row, &subjects, deciding_authorization);
             if result.tie == Some(Tie::Published) {
                 result.identifiers =
                     deciding_authorization.terms.identifier.iter().cloned().collect();
@@ -286,8 +323,13 @@ impl PartInputs {
     }
 
     /// Returns the evidence that the row's entry refers to the authorization that decided the
-    /// verdict, if there is any.
-    fn find_tie(&self, row: &ListRow, deciding_authorization: &Authorization) -> Option<Tie> {
+    /// verdict, if there is any. `subjects` lead to that authorization.
+    fn find_tie(
+        &self,
+        row: &ListRow,
+        subjects: &[&ListSubject],
+        deciding_authorization: &Authorization,
+    ) -> Option<Tie> {
         if row.only.is_some() {
             return matches_authorization_number(&row.entry, &deciding_authorization.number)
                 .then_some(Tie::Number);
@@ -295,7 +337,7 @@ impl PartInputs {
         let matches_entry = |subject: &ListSubject| {
             subject.identifier.as_ref().is_some_and(|identifier| spells(&row.entry, identifier))
         };
-        if self.has_lookup_key && row.subjects.iter().all(matches_entry) {
+        if self.has_lookup_key && subjects.iter().copied().all(matches_entry) {
             return Some(Tie::LookupKey);
         }
         // The contract cannot check that a published identifier belongs to its tag, so another
@@ -306,6 +348,6 @@ impl PartInputs {
                 && subject.identifier == deciding_authorization.terms.identifier
                 && matches_entry(subject)
         };
-        row.subjects.iter().any(is_published).then_some(Tie::Published)
+        subjects.iter().copied().any(is_published).then_some(Tie::Published)
     }
 }

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 
 from precinto.aeo_types import Standing
+from precinto.verify._coverage import coverage_lines, suspended_or_revoked
 from precinto.verify._withholdings import Withholding
 from precinto.verify.bundle import Proof
 from precinto.verify.eligibility import REASONS, BenefitQuestion, Inputs, ProvenBenefit
@@ -30,6 +31,12 @@ def answer_lines(title: str, proof: Proof, question: Question, result: Answer | 
         return
     if withheld:
         yield f"  {withholding_line(withheld)}"
+    if question.subject is Subject.BENEFIT and result.yes:
+        # Beside the operator's authorizations, the file may have those of its branch.
+        histories = (it for listing in proof.listings for it in listing.authorizations or ())
+        statuses = (it.standing(question.effective, question.known) for it in histories)
+        lost = suspended_or_revoked(filter(None, statuses))
+        yield from (f"  {it}" for it in coverage_lines((), lost))
     if authorization := result.authorization:
         yield (
             f"  authorization {authorization.member} {authorization.number}:"
@@ -82,6 +89,7 @@ def status_lines(proof: Proof, tag: str | None, effective: datetime, known: date
 def row_lines(row: ProvenRow) -> Iterator[str]:
     """Yields the answer of a list that has only this row."""
     yield row_verdict_line(row)
+    yield from (f"  {it}" for it in coverage_lines(row.covers, row.suspended_or_revoked))
     if row.name:
         yield f"  holder, according to the issuer's record: {row.name!r}"
     if row.withheld:

@@ -12,12 +12,15 @@ from functools import partial
 
 from precinto.aeo_types import AeoType, Identifier, Mra, Role, Standing, StandingAuthorization
 from precinto.cbor import encode
+from precinto.register_types import Coverage
 from precinto.signer import tagged
+from precinto.verify._branches import is_branch, reduced_for_branch
+from precinto.verify._coverage import suspended_or_revoked
 from precinto.verify._withholdings import Withholding
 from precinto.verify.arrangements import read_arrangement
 from precinto.verify.bundle import Proof, read_body
 from precinto.verify.details import Holder, read_holders
-from precinto.verify.eligibility import REASONS, BenefitQuestion, Inputs, as_known
+from precinto.verify.eligibility import REASONS, BenefitQuestion, Eligibility, Inputs, as_known
 from precinto.verify.entries import is_number, spells
 from precinto.verify.question import LAST_MS, check_tag
 from precinto.verify.reader import ProofError, Reader, moment, read_all
@@ -63,6 +66,10 @@ class ProvenRow:
     """The legal name of the authorization's holder, if the file discloses it from the issuer's record."""
     withheld: Withholding | None = None
     """The party's decision, if the reason is `withheld`."""
+    covers: tuple[Coverage, ...] = ()
+    """The types and roles for which the row is eligible."""
+    suspended_or_revoked: tuple[StandingAuthorization, ...] = ()
+    """For an eligible row, the operator's other authorizations that are suspended or revoked."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -230,10 +237,16 @@ class _Part:
         if not tags or self.mras is None or any(it not in inputs.aliases for it in tags):
             return result
         operators = {*tags, *(alias.operator for it in tags for alias in inputs.aliases[it])}
+        # Beside a branch, any other subject is the branch's head office.
+        own_subjects = tuple(it for it in row.subjects if is_branch(it[1])) or row.subjects
+        head_subjects = tuple(it for it in row.subjects if it not in own_subjects)
         # `reached` yields the authorizations that a tag resolves to, directly or through an alias.
-        authorizations = [it for tag in tags for it in inputs.reached(tag, self.party)]
+        own = [it for tag, _ in own_subjects for it in inputs.reached(tag, self.party)]
+        head = [it for tag, _ in head_subjects for it in inputs.reached(tag, self.party)]
         authorizations = [
-            it for it in authorizations if row.issuer_and_number in (None, (it.member, it.number))
+            it
+            for it in own + reduced_for_branch(head, own)
+            if row.issuer_and_number in (None, (it.member, it.number))
         ]
         involved_members = {it.member for it in authorizations} | {
             self.party for it in self.mras if self.party in it.parties
@@ -242,12 +255,9 @@ class _Part:
             map(inputs.membership.is_unproven, involved_members)
         ):
             return result
-        verified_identifiers = tuple(
-            it for _, it in row.subjects if it and self.has_key and not row.issuer_and_number
-        )
-        result = replace(result, proven=True, eligible=False, identifiers=verified_identifiers)
+        result = replace(result, proven=True, eligible=False)
         if not authorizations:
-            return replace(result, reason="no-authorization")
+            return replace(result, reason="no-authorization", identifiers=self._verified_identifiers(row))
         withholding_tags_of = partial(
             inputs.governing, party=self.party, asked=tags, reached=authorizations
         )
@@ -255,6 +265,17 @@ class _Part:
             ((self._reason(it, withholding_tags_of(it)), it) for it in authorizations),
             key=_closeness_to_eligibility,
         )
+        row = replace(row, subjects=own_subjects if best_authorization in own else head_subjects)
+        result = replace(result, identifiers=self._verified_identifiers(row))
+        if reason == "due":
+            covers = (
+                Coverage(member=it.member, number=it.number, types=found.types, roles=found.roles)
+                for it in sorted(authorizations, key=lambda it: (it.member, it.number))
+                for found in self._results(it, withholding_tags_of(it))
+                if found.reason == "due"
+            )
+            lost = suspended_or_revoked(own + head)
+            result = replace(result, covers=tuple(dict.fromkeys(covers)), suspended_or_revoked=lost)
         if reason == "withheld":
             result = replace(
                 result,
@@ -278,19 +299,24 @@ class _Part:
             result, eligible=reason == "due", reason=reason, authorization=best_authorization, tie=tie
         )
 
+    def _verified_identifiers(self, row: _Row) -> tuple[Identifier, ...]:
+        return tuple(it for _, it in row.subjects if it and self.has_key and not row.issuer_and_number)
+
+    def _results(
+        self, authorization: StandingAuthorization, withholding_tags: set[str]
+    ) -> list[Eligibility]:
+        """Returns the result under each arrangement between the party and a partner that is the issuer."""
+        pair = {self.party, authorization.member}
+        shared_mras = (it for it in self.mras or () if len(pair) > 1 and pair <= set(it.parties))
+        return [
+            self.inputs.evaluate(it, self.party, authorization.member, authorization, withholding_tags)
+            for it in filter(None, (as_known(it, self.inputs.known) for it in shared_mras))
+        ]
+
     def _reason(self, authorization: StandingAuthorization, withholding_tags: set[str]) -> str:
         if authorization.member == self.party:
             return "own-authorization"
-        shared_mras = (
-            it for it in self.mras or () if self.party in it.parties and authorization.member in it.parties
-        )
-        known_mras = filter(None, (as_known(it, self.inputs.known) for it in shared_mras))
-        reasons = (
-            self.inputs.evaluate(
-                it, self.party, authorization.member, authorization, withholding_tags
-            ).reason
-            for it in known_mras
-        )
+        reasons = (it.reason for it in self._results(authorization, withholding_tags))
         return max(reasons, key=_RANKS.__getitem__, default="no-arrangement")
 
     def _tie(self, row: _Row, best_authorization: StandingAuthorization) -> str | None:

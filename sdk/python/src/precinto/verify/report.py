@@ -32,6 +32,7 @@ from precinto.verify._contract_states import (
     registry_prefix,
     states_by_prefix,
 )
+from precinto.verify._coverage import coverage_lines
 from precinto.verify.answers import answer, benefit_question
 from precinto.verify.arrangements import read_alias
 from precinto.verify.authorizations import ProvenAuthorization
@@ -389,6 +390,7 @@ class ListReport:
         for number, row in enumerate(() if is_single else proven_list.rows, 1):
             verdict = "ELIGIBLE" if row.eligible else "NOT ELIGIBLE" if row.proven else "NOT PROVEN"
             parts = [f"{number}: {verdict} [{row.reason}]"]
+            parts += coverage_lines(row.covers, row.suspended_or_revoked)
             if authorization := row.authorization:
                 parts.append(f"{authorization.member} {authorization.number}: {authorization.standing}")
             parts += [withholding_line(row.withheld)] if row.withheld else []

@@ -9,9 +9,13 @@ use precinto_member::{
     audit::{Act, Kind},
     check::RegisterReader,
     withholdings::{
+        announced::announce_extensions,
         extender::NameRequirement,
         grounds::{self, GroundsLocation},
-        release::{COMMIT_WAIT, ExtensionToRecord, extension_to_record, release_dependent},
+        release::{
+            COMMIT_WAIT, ExtensionToRecord, check_lifting_ends, extension_to_record,
+            release_dependent,
+        },
     },
 };
 use precinto_ports::{OfficerCall, Wait, codes};
@@ -44,7 +48,7 @@ use crate::{
     },
     model::WaitParams,
     routes::{
-        aeo::{self, forms::validate_reference},
+        aeo,
         common::{
             calls::{CommandResult, Submitted},
             fields,
@@ -56,6 +60,9 @@ use crate::{
 
 /// Maximum time that the background task waits for the outcome of a decision.
 const OUTCOME_WAIT: Duration = Duration::from_secs(60);
+
+/// Maximum number of characters in the private reference of a decision.
+const MAX_REFERENCE_CHARS: usize = 64;
 
 /// Withholds a partner operator's benefits at the border of the caller's member.
 ///
@@ -111,7 +118,7 @@ async fn decide(
     let wait_limit = wait.to_wait()?;
     let number = aeo::fields::parse_number(&form.number)?;
     let class = fields::parse_enum("class", &form.class)?;
-    let reference = validate_reference(form.reference)?;
+    let reference = parse_reference(&form.reference)?;
     let mut effective_ms = parse_effective_ms(form.effective.map(TimeForm::Text).as_ref())?;
     if contract_revision(node).await? < WITHHOLDING_REVISION {
         let detail = "this channel's aeo contract cannot withhold benefits: it needs an upgrade to release 0.5";
@@ -125,6 +132,17 @@ async fn decide(
         Some(id) => Some(check_own_result(state, caller, id, operator).await?),
         None => None,
     };
+    let mut follows = None;
+    if let Some(source) = &form.ends {
+        if method != "lift" {
+            return Err(ApiError::field("ends", "applies only to a lifting"));
+        }
+        let source = fields::hash("ends", source)?;
+        let decision_count = check_lifting_ends(&state.member, operator, source).await?;
+        // The contract then refuses the second of two simultaneous liftings. A release may first
+        // have to record its extension, which makes the log longer.
+        follows = decision_count.try_into().ok().filter(|_| source == operator);
+    }
     if method == "lift" {
         effective_ms =
             prepare_lifting(state, supervisor, (operator, mra.clone()), effective_ms).await?;
@@ -141,7 +159,7 @@ async fn decide(
         class: PLACEHOLDER_CLASS,
         reference: placeholder.clone(),
         result: None,
-        follows: None,
+        follows,
     };
     let call =
         OfficerCall { contract: CONTRACT.into(), method: method.into(), args: cbor::encode(&args) };
@@ -164,6 +182,16 @@ async fn decide(
         completion.await.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?;
     }
     Ok(answer)
+}
+
+/// Reads a private reference. It never reaches the ledger, whose references allow fewer characters.
+fn parse_reference(text: &str) -> Result<String, ApiError> {
+    let text = text.trim();
+    if text.chars().count() > MAX_REFERENCE_CHARS || text.contains(char::is_control) {
+        let rule = format!("must be one line of at most {MAX_REFERENCE_CHARS} characters");
+        return Err(ApiError::field("reference", rule));
+    }
+    Ok(text.into())
 }
 
 /// Records an implied extension that a lifting needs, and returns the lifting's effective time.
@@ -208,6 +236,12 @@ async fn finish_decision(
         // operator's grounds are erased.
         state.member.grounds.discard(&args.reference).ok();
         return;
+    }
+    if lifting.is_none()
+        && let Err(error) = announce_extensions(&state.member, args.operator).await
+    {
+        // Only log the failure. The supervisors then get a notice of each extension.
+        tracing::warn!(detail = error.message, "failed to note the extensions of a withholding");
     }
     if let Some((class, reference)) = lifting
         && let Err(error) =

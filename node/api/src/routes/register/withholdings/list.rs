@@ -121,12 +121,14 @@ pub(crate) async fn list(
     let total = logs.iter().filter(matches_filters).count();
     let remaining_logs = Vec::from_iter(logs[start..].iter().filter(matches_filters));
     let next = (remaining_logs.len() > limit).then(|| log_key(&remaining_logs[limit - 1][0]));
-    let histories = Vec::from_iter(
-        remaining_logs
-            .iter()
-            .take(limit)
-            .map(|it| WithholdingHistory::from_log(it, &reader.register, now)),
-    );
+    let histories = Vec::from_iter(remaining_logs.iter().take(limit).map(|it| {
+        WithholdingHistory::from_log(
+            it,
+            &reader.register,
+            (&member, &reader.extended.overview),
+            now,
+        )
+    }));
     let height = reader.register.state().height;
     let (names, removals) =
         reader.finish(histories.iter().flat_map(WithholdingHistory::shown_authorizations));

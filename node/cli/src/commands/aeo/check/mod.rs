@@ -19,9 +19,11 @@ use precinto_protocol::{
 use precinto_tabular::{MAX_FILE_BYTES, Options};
 use precinto_wire::checks::{CheckAnswer, CheckRow};
 
-pub(crate) use self::results::truncate_cell;
+pub(crate) use self::results::{describe_coverage, truncate_cell};
+pub(super) use self::results::{
+    describe_statuses, eligible_cell, related_note, result_cells, unidentified_note, yes_or_no,
+};
 use self::results::{print_rows, print_summary, warn_of_missing_names, write_table};
-pub(super) use self::results::{result_cells, unidentified_note, yes_or_no};
 pub use self::spellings::SpellingCommand;
 use super::{changes::warn_of_missing_findings, declarations};
 use crate::{

@@ -11,7 +11,7 @@ use precinto_import::entries::Entry;
 use precinto_protocol::aeo::Date;
 use precinto_wire::{
     authorizations::AuthorizationRow,
-    checks::{CheckAnswer, CheckRow, CheckedAnswer},
+    checks::{CheckAnswer, CheckRow, CheckedAnswer, Coverage},
     ledger,
 };
 
@@ -78,12 +78,55 @@ pub(in crate::commands::aeo) fn result_cells(result: &CheckedAnswer) -> [String;
     ]
 }
 
+/// Returns the types and roles that a yes covers, with their authorizations if there are several.
+pub(crate) fn describe_coverage(covers: &[Coverage]) -> String {
+    let describe = |Coverage { number, types, roles, .. }: &Coverage| {
+        let scope = format!("{} as {}", types.join("+"), roles.join("+"));
+        if covers.len() > 1 { format!("{scope} ({number})") } else { scope }
+    };
+    Vec::from_iter(covers.iter().map(describe)).join("; ")
+}
+
+/// Describes each authorization with its status and its terms.
+pub(in crate::commands::aeo) fn describe_statuses(rows: &[AuthorizationRow]) -> String {
+    let describe = |AuthorizationRow { member, number, standing, types, roles, .. }: &_| {
+        format!("{number} of {member} ({} as {}) is {standing}", types.join("+"), roles.join("+"))
+    };
+    Vec::from_iter(rows.iter().map(describe)).join("; ")
+}
+
+/// Returns the remark that must accompany a yes, or that explains why a branch has no decision.
+pub(in crate::commands::aeo) fn related_note(result: &CheckedAnswer) -> Option<String> {
+    match (&result.suspended_or_revoked[..], &result.head_office_only[..]) {
+        ([], []) => None,
+        (lost, []) => Some(format!("BUT {}", describe_statuses(lost))),
+        (_, head_office) => Some(format!(
+            "a branch, which its head office does not cover in this role: {}",
+            describe_statuses(head_office)
+        )),
+    }
+}
+
+/// Returns the cell `ELIGIBLE` of a printed table, in which a yes says what it covers.
+pub(in crate::commands::aeo) fn eligible_cell(result: &CheckedAnswer) -> String {
+    let lost =
+        result.suspended_or_revoked.iter().map(|it| format!("{} {}", it.number, it.standing));
+    let but = Some(Vec::from_iter(lost).join(", ")).filter(|it| !it.is_empty());
+    let but = but.map(|it| format!(", BUT {it}")).unwrap_or_default();
+    match result.covers.is_empty() {
+        true => yes_or_no(result.decision.eligible),
+        false => format!("yes: {}{but}", describe_coverage(&result.covers)),
+    }
+}
+
 /// Explains why an entry does not identify one operator: returns the error in the entry, or the
 /// possible matches. Returns an empty string if there are neither.
 pub(in crate::commands::aeo) fn unidentified_note(result: &CheckedAnswer) -> String {
     let candidate = |row: &AuthorizationRow| {
         let name = row.name.as_ref().map(|name| format!("{name}, ")).unwrap_or_default();
-        format!("{name}{} of {} ({})", row.number, row.member, row.standing)
+        let is_withheld = result.withheld_candidates.contains(&row.operator);
+        let status = withholding::marked_status(&row.standing, is_withheld);
+        format!("{name}{} of {} ({status})", row.number, row.member)
     };
     match &result.flaw {
         Some(flaw) => flaw.explanation.clone(),
@@ -119,6 +162,7 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findin
         let input_cells =
             input_cells.chain(shown_columns.is_empty().then_some(&*row.entry)).map(truncate_cell);
         let mut results = result_cells(&row.result).map(|it| truncate_cell(&it));
+        results[1] = eligible_cell(&row.result);
         if let Some((kind, _)) = conveyance(row) {
             results[..3].clone_from_slice(&[kind, "-", "-"].map(String::from));
         } else if row.confirmed.is_some() {
@@ -176,7 +220,8 @@ fn check_note(entry: &Entry, row: &CheckRow) -> String {
     let unreadable = result.unreadable_country.then(|| "the country is unreadable".to_owned());
     let Some(authorization) = &result.authorization else {
         let note = Some(unidentified_note(result)).filter(|it| !it.is_empty());
-        return Vec::from_iter(unreadable.into_iter().chain(note)).join("; ");
+        return Vec::from_iter(unreadable.into_iter().chain(related_note(result)).chain(note))
+            .join("; ");
     };
     let issuer_status =
         authorization.own.own_standing.as_ref().map(|it| format!("the issuer's last status: {it}"));
@@ -189,12 +234,12 @@ fn check_note(entry: &Entry, row: &CheckRow) -> String {
         .filter(|it| *it != "country" || !result.unreadable_country)
         .map(|it| format!("the {it} could not be compared"));
     let branch = matched_on("branch")
-        .then(|| "a branch, which its head office's authorization covers".to_owned());
+        .then(|| "a branch, for which its head office's authorization decides".to_owned());
     let confirmed = row.confirmed.as_ref().map(spellings::describe);
     let withholdings = result.decision.withheld.iter().chain(&result.decision.withheld_by);
     let notes =
         withholdings.map(withholding::describe).chain(confirmed).chain(issuer_status).chain(branch);
-    let notes = notes.chain(skipped).chain(unreadable);
+    let notes = related_note(result).into_iter().chain(notes).chain(skipped).chain(unreadable);
     Vec::from_iter(notes).join("; ")
 }
 
@@ -288,9 +333,13 @@ pub(super) fn write_table(
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
     let mut headings: Vec<String> = HEADINGS.split(' ').map(Into::into).collect();
     headings.extend(list.findings.then(|| "findings".into()));
-    for mut heading in manifest.headings.iter().cloned() {
+    // The newest columns follow the input's, whose positions and names programs may rely on.
+    let input_headings = manifest.headings.iter().map(|it| (it.as_str(), "input_"));
+    let last_headings = [("covers", "result_"), ("suspended_or_revoked", "result_")];
+    for (heading, prefix) in input_headings.chain(last_headings) {
+        let mut heading = heading.to_owned();
         while headings.iter().any(|it| it.eq_ignore_ascii_case(&heading)) {
-            heading.insert_str(0, "input_");
+            heading.insert_str(0, prefix);
         }
         headings.push(heading);
     }
@@ -328,7 +377,11 @@ pub(super) fn write_table(
         table.row(
             row.chain([result.evidence.join("+"), columns_read.clone()])
                 .chain(count)
-                .chain(input_cells),
+                .chain(input_cells)
+                .chain([
+                    describe_coverage(&result.covers),
+                    describe_statuses(&result.suspended_or_revoked),
+                ]),
         )?;
     }
     table.finish()?;

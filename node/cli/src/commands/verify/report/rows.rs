@@ -118,7 +118,7 @@ fn outdated_note(own_answer: &str) -> String {
 
 impl Entry {
     pub(super) fn headline(&self) -> String {
-        self.overtaken.as_deref().map_or_else(|| self.answer.clone(), overtaken_answer)
+        self.overtaken.as_deref().map_or_else(|| self.own_answer().into(), overtaken_answer)
     }
 
     pub(super) fn class(&self) -> AnswerClass {

@@ -1,33 +1,39 @@
 //! One search for everything that an officer may type: names, identifiers, numbers, ids and
 //! heights.
 
+mod hits;
+
+use std::collections::BTreeMap;
+
 use axum::{Json, extract::State};
 use precinto_member::{
-    as_of::AsOfExt,
+    as_of::{AsKnownExt, AsOfExt},
+    check::RegisterReader,
     names::{Names, issuer_and_number},
+    withholdings::extender::NameRequirement,
 };
-use precinto_ports::{LoadProgress, RecordSearch, Sharing, StoredRecord, codes};
+use precinto_ports::{LoadProgress, RecordSearch, StoredRecord, codes};
 use precinto_protocol::{
-    aeo::{self, Scheme, StandingAuthorization, query::NumberQuery},
+    aeo::{
+        Scheme, StandingAuthorization, establishment::head_office, query::NumberQuery,
+        verdict::Inquiry,
+    },
     agreements::RecordRef,
     documents::{self, DocumentAnswer, DocumentQuery},
     hash::Hash,
     identity::MemberId,
     outcome::{Status, code::UNKNOWN_CONTRACT},
-    proof::Removals,
     records::{ConsignmentScheme, RecordId},
     transaction::TransactionId,
 };
-use precinto_records::{Facts, MatchKey, MatchKind, NOTARIZED_TYPES, RecordType, Seized, Terms};
-use precinto_register::Readings;
-use precinto_wire::{
-    authorizations::IdentifierAnswer, checks::FlawAnswer, results::ResultOutline,
-    withholdings::WithholdingAnswer,
-};
+use precinto_records::{MatchKey, MatchKind, NOTARIZED_TYPES, RecordType, Terms};
+use precinto_register::{CheckedEntry, Readings};
+use precinto_wire::checks::{CheckedAnswer, FlawAnswer};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
+use self::hits::{OperatorHit, RecordHit};
 use super::{
     aeo::{expiry::correct_status_times, list::next_change_ms},
     common::calls::{query_aeo, query_contract},
@@ -36,7 +42,7 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    answers::{aeo::identifier_answer, rows::flaw_answer, withholdings},
+    answers::rows::{RowBuilder, flaw_answer},
     error::ApiError,
     http::extract::ApiQuery,
     model::{AsOf, ConsistencyParam::Local},
@@ -47,6 +53,7 @@ use crate::{
 const DEFAULT_LIMIT: usize = 20;
 const MAX_LIMIT: usize = 50;
 const MAX_QUERY_CHARS: usize = 200;
+const MAX_RECORD_PAGES: usize = 20;
 
 /// A search.
 #[derive(Deserialize, IntoParams)]
@@ -74,6 +81,10 @@ pub(crate) struct SearchAnswer {
     similar: Vec<OperatorHit>,
     /// Present if no operator matches, and the text seems to be a mistyped identifier.
     flaw: Option<FlawAnswer>,
+    /// If the text is the identifier of a branch: its eligibility, in any type and role. The
+    /// eligibility of its head office in `operators` does not apply to it in every role. Absent
+    /// while the node is building an index.
+    branch: Option<CheckedAnswer>,
     /// Private records.
     records: Vec<RecordHit>,
     /// Ids of transactions.
@@ -97,71 +108,6 @@ pub(crate) struct SearchAnswer {
     loading: Vec<LoadProgress>,
     /// Time of the next scheduled change of a matching authorization, Unix time in milliseconds.
     changes_ms: Option<u64>,
-}
-
-/// An authorization that matches a search.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-struct OperatorHit {
-    /// Id of the member that granted the authorization.
-    member: String,
-    /// Authorization number.
-    number: String,
-    /// Present status: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn`,
-    /// `annulled` or `issuer-left`.
-    standing: &'static str,
-    /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
-    issuer_left_ms: Option<u64>,
-    /// Legal name, if this node holds a record that the caller may read.
-    name: Option<String>,
-    /// The published identifier, or else the first identifier in that record.
-    identifier: Option<IdentifierAnswer>,
-    /// Present while the node's member withholds the holder's benefits.
-    withheld: Option<WithholdingAnswer>,
-}
-
-/// A private record that matches a search.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-struct RecordHit {
-    /// Record type.
-    #[serde(rename = "type")]
-    record_type: &'static str,
-    /// Id of the member that owns the record.
-    member: String,
-    /// Id of the record.
-    id: String,
-    /// The owner's reference, if this node holds it.
-    reference: Option<String>,
-    /// State of this member's copy, with the same values as the `state` field of a record.
-    #[schema(example = "current", required = false)]
-    state: &'static str,
-    /// Reason for which the record was withdrawn, if it was. Its findings then no longer hold.
-    withdrawn: Option<&'static str>,
-    /// The number of the last version that this node has. Present only if the owner has corrected
-    /// the record, and this node lacks the corrected version. The version at this node is no longer
-    /// valid.
-    replaces_held: Option<u32>,
-    /// Terms of use of a partner's record; absent for this member's records.
-    sharing: Option<Sharing>,
-    /// The findings of a control result. Absent if the result is withdrawn.
-    control: Option<ControlHit>,
-}
-
-/// The outcome of a control, as far as its owner shares it.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-struct ControlHit {
-    /// `conforming`, `minor`, `discrepancy` or `not-verified`.
-    finding: &'static str,
-    /// The categories of the irregularities.
-    categories: Vec<&'static str>,
-    /// Whether the result says that goods were seized or destroyed.
-    seized: bool,
-    /// Time of the control, as RFC 3339.
-    controlled: Option<String>,
-    #[serde(flatten)]
-    outline: ResultOutline,
 }
 
 /// Searches operators, records, transactions, blocks and documents.
@@ -249,14 +195,23 @@ pub(crate) async fn search(
             same_type_records.iter().map(|(_, record)| record.clone()).collect();
         report_reads(&*state.records, caller.read_context(), record_type, &read_records).await?;
     }
+    // This check can reveal a link, so it precedes the other reads of withholdings.
+    let branch = search.check_branch(&operators).await?;
     // Extending withholdings to linked operators needs the indexes. A search does not wait for
     // them, and uses only the recorded withholdings while they load.
     let removals = match search.indexing {
         true => state.member.extender.recorded_removals().await?,
         false => state.member.extender.removals().await?,
     };
-    let hit = |it| OperatorHit::new(it, &names, &removals, &state.node.member());
+    let checked = search.check_operators(&shown).await?;
+    let rows =
+        RowBuilder { names, removals, as_of: AsOf::newest(&*state.node).await?.current_times() };
+    let hit = |it: StandingAuthorization| {
+        let checked = checked.get(&it.authorization.operator);
+        OperatorHit::new(it, &rows, checked, &state.node.member())
+    };
     Ok(Json(SearchAnswer {
+        branch: branch.map(|it| rows.checked_answer(it)),
         flaw: flaw.filter(|_| operators.is_empty()).map(flaw_answer),
         operators: operators.into_iter().map(hit).collect(),
         similar: similar.into_iter().map(hit).collect(),
@@ -270,67 +225,6 @@ pub(crate) async fn search(
         loading: state.loading_progress(search.indexing),
         changes_ms,
     }))
-}
-
-impl OperatorHit {
-    fn new(
-        hit: StandingAuthorization,
-        names: &Names,
-        removals: &Removals,
-        member: &str,
-    ) -> OperatorHit {
-        // A search is about the present, so all recorded `removals` (former members and
-        // withholdings) apply.
-        let latest = aeo::AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
-        let (standing, _) = removals.authorization(&hit, latest);
-        let withheld = withholdings::in_force(removals, &hit, &[], [], member, latest);
-        let authorization = hit.authorization;
-        let details = names.get(&authorization.member, &authorization.number);
-        let private_identifier = || details?.identifiers.first().cloned();
-        OperatorHit {
-            standing,
-            withheld,
-            issuer_left_ms: removals.removed_ms(&authorization.member, latest.recorded_ms),
-            name: details.map(|it| it.name.clone()),
-            identifier: authorization
-                .terms
-                .identifier
-                .or_else(private_identifier)
-                .map(identifier_answer),
-            member: authorization.member,
-            number: authorization.number,
-        }
-    }
-}
-
-impl From<(RecordType, StoredRecord)> for RecordHit {
-    fn from((record_type, stored): (RecordType, StoredRecord)) -> RecordHit {
-        let document = stored.document.and_then(|it| serde_json::from_str::<Value>(&it).ok());
-        let document = document.unwrap_or_default();
-        let text = |field: &str| document[field].as_str().map(str::to_owned);
-        let reference = text("reference");
-        let control = match &stored.version.facts {
-            Facts::Control(facts) if stored.version.withdrawn.is_none() => Some(ControlHit {
-                finding: facts.finding.name(),
-                categories: facts.categories.iter().map(|it| it.name()).collect(),
-                seized: Seized::is_seizure(&document),
-                controlled: text("controlled"),
-                outline: ResultOutline::from_document(&document),
-            }),
-            _ => None,
-        };
-        RecordHit {
-            control,
-            record_type: record_type.name(),
-            member: stored.version.member,
-            id: stored.version.id.to_string(),
-            replaces_held: stored.earlier_copy.as_ref().map(|it| it.version),
-            reference: reference.or(stored.earlier_copy.and_then(|it| it.reference)),
-            state: stored.state.name(),
-            withdrawn: stored.version.withdrawn.map(|it| it.name()),
-            sharing: stored.sharing,
-        }
-    }
 }
 
 /// A search in progress.
@@ -381,6 +275,45 @@ impl Search<'_> {
             authorizations.extend(self.authorization(member, number).await?);
         }
         Ok(distinct(authorizations, |it| issuer_and_number(&it.authorization)))
+    }
+
+    /// Checks the text if it is the identifier of a branch whose company has one of `operators`.
+    async fn check_branch(
+        &self,
+        operators: &[StandingAuthorization],
+    ) -> Result<Option<CheckedEntry>, ApiError> {
+        let branch = self.identifiers.iter().find(|it| head_office(it.0, &it.1).is_some());
+        let Some(branch) = branch.filter(|_| !self.indexing && !operators.is_empty()) else {
+            return Ok(None);
+        };
+        let party = self.state.node.member();
+        let checking = self.state.member.check(
+            self.caller,
+            NameRequirement::Preferred,
+            None,
+            std::slice::from_ref(branch),
+            |firms, it| {
+                firms.identify(&it.1, it.clone(), &Inquiry::new(party.clone(), firms.as_of.times()))
+            },
+        );
+        Ok(checking.await?.results.pop())
+    }
+
+    /// Checks the eligibility of each holder, unless the search would have to wait for an index.
+    async fn check_operators(
+        &self,
+        authorizations: &[StandingAuthorization],
+    ) -> Result<BTreeMap<Hash, CheckedEntry>, ApiError> {
+        if self.indexing || authorizations.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+        let member = &self.state.member;
+        let reader = RegisterReader::new(member, self.caller, NameRequirement::Unneeded).await?;
+        let inquiry = Inquiry::new(self.state.node.member(), reader.as_of(None).times());
+        let operators = authorizations.iter().map(|it| it.authorization.operator);
+        Ok(reader.with_checker(|checker| {
+            operators.map(|it| (it, checker.check_operator(it, &inquiry))).collect()
+        }))
     }
 
     async fn authorization(
@@ -487,7 +420,7 @@ impl Search<'_> {
         searched_type: RecordType,
         terms: Terms,
     ) -> Result<Vec<StoredRecord>, ApiError> {
-        let record_search = RecordSearch {
+        let mut record_search = RecordSearch {
             terms,
             from_ms: 0,
             until_ms: u64::MAX,
@@ -498,15 +431,24 @@ impl Search<'_> {
             oldest_first: false,
             includes_withdrawn: true,
         };
-        let page = match self.state.records.find(searched_type, record_search).await {
-            Err(error) if error.code == codes::INDEX_INCOMPLETE => {
-                self.indexing = true;
-                return Ok(Vec::new());
+        let mut records = Vec::new();
+        // A page can be empty, because it skips the records whose matching field is withheld.
+        for _ in 0..MAX_RECORD_PAGES {
+            let page = match self.state.records.find(searched_type, record_search.clone()).await {
+                Err(error) if error.code == codes::INDEX_INCOMPLETE => {
+                    self.indexing = true;
+                    return Ok(Vec::new());
+                }
+                page => page?,
+            };
+            records.extend(page.records);
+            record_search.after = page.next;
+            if record_search.after.is_none() || records.len() > self.limit {
+                break;
             }
-            page => page?,
-        };
-        self.more |= page.next.is_some();
-        Ok(page.records)
+        }
+        self.more |= record_search.after.is_some();
+        Ok(records)
     }
 
     /// Returns the transactions and the documents that have the text as their hash.
