@@ -67,11 +67,12 @@ export function NewResult({ name = "control", prefill }: { name?: string; prefil
 export function Correction(id: Id): ReactElement {
   const t = useText("controls", "resultEntry");
   const query = useResult(id);
+  const [isFiled, setFiled] = useState(false);
   const document = query.data && !query.data.withdrawn ? documentOf(query.data) : undefined;
   return (
     <Page
       title={document ? t("correction", { reference: textAt(document, "/reference") }) : t("oneResult")}
-      lead={document && query.data && t("correctionLead", { version: query.data.version + 1 })}
+      lead={document && query.data && !isFiled && t("correctionLead", { version: query.data.version + 1 })}
     >
       <Loaded query={query}>
         {({ version }) =>
@@ -82,6 +83,7 @@ export function Correction(id: Id): ReactElement {
               initial={document}
               version={version}
               correctedId={id}
+              onFiled={() => setFiled(true)}
               readNewest={async () => (await query.refetch()).data?.version ?? version}
             />
           ) : (
@@ -91,6 +93,19 @@ export function Correction(id: Id): ReactElement {
       </Loaded>
     </Page>
   );
+}
+
+/**
+ * Whether a correction leaves the time and the outcome of a control as they were. It then keeps the time of entry, from
+ * which the charts measure the reporting delay. Otherwise models must not learn the new outcome as of that time.
+ */
+function hasSameOutcome(corrected: JsonObject, original: JsonObject): boolean {
+  const outcomeOf = (document: JsonObject): Json => [
+    Date.parse(textAt(document, "/controlled")),
+    textAt(document, "/result"),
+    listAt(document, "/irregularities").map((it) => [textAt(it, "/type"), textAt(it, "/severity")]),
+  ];
+  return isEqual(outcomeOf(corrected), outcomeOf(original));
 }
 
 interface EntryProps {
@@ -167,8 +182,9 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
     if (unresolved.length > 0) return showErrors(sentDocument, unresolved);
     if (!correctedId && (await isProposed(type, textAt(sentDocument, "/reference"))))
       return refuseReference("proposed");
-    // The node fills in the time of entry and the author's pseudonym.
-    const record = put(put(sentDocument, "/entered", undefined), "/author/pseudonym", undefined);
+    // The node fills in the author's pseudonym, and a missing time of entry.
+    const entered = correctedId && hasSameOutcome(sentDocument, initial) ? initial.entered : undefined;
+    const record = put(put(sentDocument, "/entered", entered), "/author/pseudonym", undefined);
     const params = { path: { type }, query: { ...WAIT.query, complete: true } };
     const body = { records: [record], follows: [follows] };
     const send = async (mode?: "check") =>
@@ -221,7 +237,7 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
         >
           {correctedId && follows > edit.began && <Conflict key={follows} id={correctedId.id} edit={edit} />}
           {faults.length > 0 && <ErrorSummary faults={faults} />}
-          <EntryFields correcting={Boolean(correctedId)} />
+          <EntryFields correctedId={correctedId?.id} />
           {confirmation.note}
         </Form>
       </EditorContext>

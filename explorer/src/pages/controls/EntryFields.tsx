@@ -16,9 +16,10 @@ const childPointers = (path: string, names: string): string[] => names.split(" "
 const schemaFields = (path: string, names: string): ReactElement[] =>
   childPointers(path, names).map((it) => <SchemaField key={it} pointer={it} />);
 
-export function EntryFields({ correcting }: { correcting: boolean }): ReactElement {
+export function EntryFields({ correctedId }: { correctedId?: string }): ReactElement {
   const t = useText("controls", "resultEntry", "common");
   const { document } = useEditor();
+  const correcting = correctedId !== undefined;
   const reason = textAt(document, "/selection/reason");
   // A dismissal is a result that dismisses a suspicion without a control.
   const isDismissal = document.kind === "dismissal";
@@ -84,7 +85,7 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
         </Grid>
         <Entries pointer="/irregularities">{(path) => <Irregularity pointer={path} />}</Entries>
         <SchemaField pointer="/author/remarks" hint={t("noNames")} optional />
-        <PhotoFields />
+        <PhotoFields correctedId={correctedId} />
         {hasIrregularities && <Measures />}
         <MoreFields title={t(hasIrregularities ? "moreFinding" : "moreOutcome")} fields={foldedOutcome}>
           {!hasIrregularities && <Choices pointer="/measures" />}

@@ -67,7 +67,8 @@ function Photo({ photo, number, id, member }: RecordId & { photo: Json; number: 
   );
 }
 
-export function PhotoFields(): ReactElement {
+/** `correctedId` is the id of the result whose photos the form starts with. */
+export function PhotoFields({ correctedId }: { correctedId?: string }): ReactElement {
   const t = useText("resultEntry", "resultFields", "common");
   const editor = useEditor();
   // The user may continue typing during an upload, so the upload must update the latest state of the editor.
@@ -76,6 +77,8 @@ export function PhotoFields(): ReactElement {
   const photos = listAt(editor.document, "/photos");
   /** The digests of the added photos that had metadata. */
   const [cleaned, setCleaned] = useState<string[]>([]);
+  /** The names of the files, by the digest of the stored photo. A record does not keep them. */
+  const [fileNames, setFileNames] = useState<Record<string, string>>({});
   async function uploadPhoto(file: File): Promise<JsonObject> {
     const { name } = file;
     if (file.size > MAX_MIB << 20) throw new Error(t("notPhoto", { name, size: MAX_MIB }));
@@ -91,6 +94,7 @@ export function PhotoFields(): ReactElement {
     await upload(stored, sha256, () => undefined);
     if (content.length !== original.length || content.some((it, index) => it !== original[index]))
       setCleaned((digests) => [...digests, sha256]);
+    setFileNames((names) => ({ ...names, [sha256]: name }));
     return { sha256, bytes: stored.size, format };
   }
   function addPhotos(added: Json[]): void {
@@ -101,19 +105,41 @@ export function PhotoFields(): ReactElement {
       allPhotos.filter((it, index) => digests.indexOf(textAt(it, "/sha256")) === index),
     );
   }
-  const { mutate, isPending, error } = useMutation({
+  const {
+    mutate,
+    isPending,
+    error,
+    data: refusals = [],
+  } = useMutation({
     async mutationFn(files: File[]) {
       if (photos.length + files.length > MAX_PHOTOS) throw new Error(t("tooManyPhotos", { count: MAX_PHOTOS }));
       const uploadedPhotos: Json[] = [];
-      for (const file of files) uploadedPhotos.push(await uploadPhoto(file));
-      addPhotos(uploadedPhotos);
+      const errors: Error[] = [];
+      // A refused file must not keep the other files from being added.
+      for (const file of files)
+        await uploadPhoto(file).then(
+          (photo) => uploadedPhotos.push(photo),
+          (error: Error) => errors.push(error),
+        );
+      if (uploadedPhotos.length > 0) addPhotos(uploadedPhotos);
+      return errors;
     },
   });
   return (
     <div className={inputCss.entries}>
       {photos.map((photo, index) => (
         <fieldset key={textAt(photo, "/sha256")} aria-label={t("entry.photos", { n: index + 1 })}>
-          <SchemaField pointer={`/photos/${index}/caption`} label={t("captionOf", { n: index + 1 })} optional />
+          {correctedId && !fileNames[textAt(photo, "/sha256")] && (
+            <div className={css.photos}>
+              <Photo photo={photo} number={index + 1} id={correctedId} />
+            </div>
+          )}
+          <SchemaField
+            pointer={`/photos/${index}/caption`}
+            label={t("captionOf", { n: index + 1 })}
+            hint={fileNames[textAt(photo, "/sha256")]}
+            optional
+          />
           <Button kind="link" onClick={() => editor.change("/photos", photos.toSpliced(index, 1))}>
             {t("remove")}
           </Button>
@@ -136,7 +162,9 @@ export function PhotoFields(): ReactElement {
       <div role="status">
         {photos.some((it) => cleaned.includes(textAt(it, "/sha256"))) && <Note>{t("photosCleaned")}</Note>}
       </div>
-      {error && <ErrorNote error={error} />}
+      {(error ? [error] : refusals).map((it, index) => (
+        <ErrorNote key={index} error={it} />
+      ))}
     </div>
   );
 }
