@@ -58,6 +58,7 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
 
   await step("the own finding stands beside the verdict, and leads to a backdated withholding", async () => {
     await isOnFirstScreen(party, "Eligible for MRA benefits.");
+    await isOnFirstScreen(party, "Security and safety (AEOS) as Exporter");
     await isOnFirstScreen(party, "1 serious finding in the last 90 days");
     await see(party, "In the consignment: Carrier");
     await post(party, "/v1/lookouts", { scheme: "duns", identifier: duns, reason: "Search its trucks" });
@@ -70,16 +71,16 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await see(party, "The reason, the reference and the control result stay with your administration.");
     await see(party, `DUNS ${duns}: “Search its trucks”`);
     assert.match(await party.locator("select[data-field=result] option:checked").innerText(), /, Carrier$/);
-    await party.getByLabel("Reference of the decision").fill("RES-7");
+    await party.getByLabel("Reference of the decision").fill("RES 7");
     await inspect(party, "withhold-form");
     await confirm(party, "Withhold benefits", inDays(-1));
-    await see(party, /Not eligible for MRA benefits\. Withheld by us since .* \(Security, RES-7\)\./);
+    await see(party, /Not eligible for MRA benefits\. Withheld by us since .* \(Security, RES 7\)\./);
     await party.evaluate("scrollTo(0, 0)");
     await isOnFirstScreen(party, "Withheld by us since", 400);
     await press(party, "Give a proof");
     await see(party.getByRole("dialog").locator("p[data-tone=ended]"), "Not eligible for MRA benefits.");
     assert.equal(await party.locator("main [data-tone=valid]").count(), 0);
-    assert.doesNotMatch(await party.getByRole("dialog").innerText(), /Security|RES-7/);
+    assert.doesNotMatch(await party.getByRole("dialog").innerText(), /Security|RES 7/);
     const [proven] = (await cli("verify", await saved(party, "Download the proof"))).proves;
     await press(party, "Close");
     assert.deepEqual([proven.rows[0].eligible, proven.rows[0].reason], [false, "withheld"]);
@@ -133,12 +134,11 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await see(party, "Findings of Brazil");
     const file = readFileSync(await saved(party, "Export the results (CSV)"), "utf8");
     assert.equal(file.trim().split("\r\n").length, 1 + entries.length);
-    assert.match(file, /"No",1,"Not eligible","Withheld by us since.*\r\n.*alerts on firms from the results of Brazil/);
+    assert.match(file, /"No",1,"Not eligible","Withheld by us since.*\r\n.*Findings of Brazil may be missing/);
     await go(party, `/search?q=${number}`);
     await see(party.getByRole("table", { name: "Authorizations" }), "Withheld by us since");
     await go(party, "/search?q=UY-OEA-0001");
-    await see(party, "At the issuer.");
-    assert.equal(await party.locator("main [data-tone=valid]").count(), 0);
+    await see(party.getByRole("table", { name: "Authorizations" }), /Eligible .*\(AEO[CS]\) as /);
   });
 
   await step("the supervisor is told of an extension, and releases that operator", async () => {
@@ -152,10 +152,15 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
       .getByRole("table", { name: "Extensions of our withholdings" })
       .getByRole("row", { name: linked });
     await see(told, `Linked with the withheld operator: ${number}`);
+    await see(party.getByRole("status").first(), "newly linked with a withheld firm");
+    await reminder.getByText("1 linked operator").click();
+    await see(reminder, new RegExp(`Alias: declared as the same firm as ${number}\\. It has no benefits since`));
+    await inspect(party, "withheld-firms");
     await told.getByRole("link", { name: linked }).click();
     await see(party, /Not eligible for MRA benefits\. Withheld by us since .* \(together with a linked operator\)\./);
     await inspect(party, "withhold-extension");
-    await press(party, "Release this operator");
+    await press(party, "This is another firm");
+    await see(party.getByRole("dialog"), "The release applies from");
     await confirm(party, "Release this operator");
     await see(party, /Eligible for MRA benefits\./);
     await post(issuer, `/v1/aeo/aliases/retire?${COMMITTED}`, { alias: alias.alias, operator: alias.operator });
@@ -167,10 +172,16 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     // Until the page refreshes, the row of the released operator also names this one, as its source.
     await notice.nth(1).waitFor({ state: "detached" });
     await see(notice, "Benefits withheld by Peru");
-    assert.doesNotMatch(await notice.innerText(), /Security|Examination|RES-7|Control result/);
+    assert.doesNotMatch(await notice.innerText(), /Security|Examination|RES 7|Control result/);
     await notice.getByRole("link", { name: "Suspend…" }).click();
     await confirm(issuer, "Suspend", inDays(-1));
     await see(issuer, "Benefits withheld by Peru");
+    await issuer.emulateMedia({ media: "print" });
+    await issuer
+      .getByText(/Benefits withheld/)
+      .first()
+      .waitFor({ state: "detached" });
+    await issuer.emulateMedia({ media: null });
     await see(third, "Not eligible for MRA benefits.");
     await go(third, "/");
     await go(party, "/");
@@ -184,20 +195,21 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await confirm(issuer, "Reinstate");
     await see(third, /Eligible for MRA benefits\./);
     await see(reminder, "Valid");
-    await reminder.getByRole("link", { name: number }).click();
-    await press(party, "Lift the withholding");
+    await press(reminder, /^Lift:/);
+    await see(party.getByRole("dialog"), "The lifting applies from");
     await confirm(party, "Lift the withholding");
+    await go(party, OPERATOR);
     await see(party, /Eligible for MRA benefits\./);
     const history = party.getByRole("table", { name: "Withholdings of benefits" });
     await history.getByRole("link", { name: "Control result" }).waitFor();
     await party.emulateMedia({ media: "print" });
     await see(history, "grounds not published");
-    assert.doesNotMatch(await party.locator("main").innerText(), /RES-7/);
+    assert.doesNotMatch(await party.locator("main").innerText(), /RES 7/);
     await party.emulateMedia({ media: null });
     await press(party, "Erase the grounds");
     await press(party.getByRole("dialog"), "Erase the grounds");
     await see(history, "grounds erased");
-    assert.doesNotMatch(await history.innerText(), /RES-7|Control result/);
+    assert.doesNotMatch(await history.innerText(), /RES 7|Control result/);
     await go(issuer, "/");
     await see(notice, "Withholding lifted by Peru");
     await press(issuer, /^Dismiss all/);

@@ -7,6 +7,7 @@ import { useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Day, Issuer, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
+import { useScopeText } from "./coverage";
 import { Eligible, identifierText, mayBeGreen, OperatorLink, sinceDay, Standing, useStandingText } from "./operators";
 import { useRefusalText } from "./withholdings";
 
@@ -29,6 +30,7 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
   const members = useMembers();
   const { member } = useSession();
   const refusalText = useRefusalText();
+  const scopeText = useScopeText();
   const standingText = useStandingText();
   const [isIndexing, setIndexing] = useState(false);
   const listsOwnAuthorizations = filters.member === member;
@@ -73,7 +75,10 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
           },
           !listsOwnAuthorizations && {
             title: t("eligible"),
-            text: (row) => (row.eligible ? t("yes") : `${t("no")}. ${refusalText(row)}`),
+            text: (row) =>
+              row.eligible
+                ? `${t("yes")}. ${scopeText(row.arrangements.filter((it) => it.due))}`
+                : `${t("no")}. ${refusalText(row)}`,
             cell: (row) => <Eligible eligibility={row} />,
           },
           { title: t("issuer"), sort: "member", text: (row) => row.member, cell: (row) => <Issuer id={row.member} /> },

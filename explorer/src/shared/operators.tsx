@@ -7,6 +7,7 @@ import { isoDay, useFormat, useText } from "../text";
 import type { Options } from "../ui/fields";
 import { Status, type Tone } from "../ui/marks";
 import { type Draft, useDraft } from "../ui/state";
+import { useScopeText } from "./coverage";
 import { useDecisionText } from "./withholdings";
 
 export const SCHEMES =
@@ -80,6 +81,7 @@ export function Standing({ standing, isRefused }: { standing: string; isRefused?
 export function Eligible({ eligibility }: { eligibility: Schemas["DecisionAnswer"] }): ReactElement {
   const t = useText("listCheck", "operators", "common");
   const decisionText = useDecisionText();
+  const scope = useScopeText()(eligibility.arrangements.filter((it) => it.due));
   const withholdingNotes = [eligibility.withheld ?? [], eligibility.withheld_by ?? []].flat().map((decision) => (
     <div key={decision.party}>
       <small>{decisionText(decision)}</small>
@@ -94,7 +96,8 @@ export function Eligible({ eligibility }: { eligibility: Schemas["DecisionAnswer
     );
   return (
     <div title={eligibility.eligible ? undefined : t.code("reason", eligibility.reason)}>
-      <Status tone={eligibility.eligible ? "valid" : "ended"}>{t(eligibility.eligible ? "yes" : "no")}</Status>
+      <Status tone={eligibility.eligible ? "valid" : "ended"}>{t(eligibility.eligible ? "yes" : "no")}</Status>{" "}
+      <small>{scope}</small>
       {withholdingNotes}
     </div>
   );

@@ -59,6 +59,7 @@ export const countNotices = ({
   total_results,
   total_withholdings,
   total_extensions = 0,
+  total_namesakes = 0,
   total_own_findings = 0,
 }: Notices): number =>
   total +
@@ -68,4 +69,5 @@ export const countNotices = ({
   (total_results ?? 0) +
   (total_withholdings ?? 0) +
   total_extensions +
+  total_namesakes +
   total_own_findings;

@@ -13,6 +13,29 @@ import { allPages } from "../ui/tables";
 export type Decision = Schemas["WithholdingAnswer"];
 export type Withholding = Schemas["WithholdingRow"];
 
+export type Extension = Schemas["ExtensionAnswer"];
+
+/** The holder's name with the authorization's number. */
+export const titleOf = ({ name, number }: Schemas["WithheldAuthorization"]): string =>
+  name ? `${name} (${number})` : number;
+
+/** Returns the extension that a release would end: the one that decides now, or else the first that has ended. */
+export function releasable({ action, extends: source, extensions = [] }: Withholding): Extension | undefined {
+  if (action === "withhold") return extensions.find((it) => !it.until_ms && it.source.operator === source);
+  return extensions.toSorted((one, other) => one.effective_ms - other.effective_ms)[0];
+}
+
+/** Returns a function that says why an operator is linked, and which days the extension takes from it. */
+export function useExtensionText(): (extension: Extension) => string {
+  const t = useText("withholding");
+  const format = useFormat();
+  return ({ link, source, through, effective_ms, until_ms }) => {
+    const from = format.day(effective_ms);
+    const days = until_ms ? t("takenDays", { from, until: format.day(until_ms - 1) }) : t("takenSince", { from });
+    return `${t.code("link", link ?? "earlier-extension", { number: (through ?? source).number })} ${days}`;
+  };
+}
+
 export function useWithholdings(filters: {
   party?: string;
   operator?: string;

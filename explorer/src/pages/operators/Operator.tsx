@@ -5,6 +5,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { OperatorResults } from "../../records/OperatorResults";
 import { Approvals } from "../../shared/AuthorizationApprovals";
+import { LostAuthorizations, useScopeText } from "../../shared/coverage";
 import { toneOf, useUnchangedPeriodText } from "../../shared/operators";
 import { useDecisionText } from "../../shared/withholdings";
 import { isoDay, useFormat, useText } from "../../text";
@@ -162,6 +163,7 @@ function Answer({
   const members = useMembers();
   const { member } = useSession();
   const decisionText = useDecisionText();
+  const scopeText = useScopeText();
   const { authorization, arrangements, withheld } = state;
   const { standing, since_ms, valid_from } = authorization;
   const status = t(`verdict.${standing}` as "verdict.valid", {
@@ -183,9 +185,13 @@ function Answer({
     <>
       {!isOwn && (
         <>
-          <b className={css.refusal}>{refusal()}</b> {status}
+          <b className={css.refusal}>
+            {isEligible(state) ? `${scopeText(arrangements.filter((it) => it.due))}.` : refusal()}
+          </b>{" "}
+          {status}
         </>
       )}
+      <LostAuthorizations rows={state.lost} />
       {children}
     </>
   );

@@ -1,28 +1,29 @@
 /** The withholdings of one operator's benefits: the supervisor's form, and the decisions of all parties. */
 import { type ReactElement, useState } from "react";
-import { api, requireCommitted, ok, type Schemas, WAIT } from "../../api/client";
-import { refresh } from "../../api/live";
+import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
+import { type Action, DecisionDialog } from "../../shared/DecisionDialog";
 import { EraseGrounds } from "../../shared/EraseGrounds";
-import { useCategoriesText, useRolesText } from "../../shared/findings";
 import { OperatorLink } from "../../shared/operators";
-import { type Decision, ResultLink, useDecisionText, useGrounds, useWithholdings } from "../../shared/withholdings";
-import { isoDay, useFormat, useText } from "../../text";
-import { announce, ErrorNote, Note } from "../../ui/feedback";
-import { Button, Input, Select } from "../../ui/fields";
-import { FormDialog } from "../../ui/forms";
+import {
+  type Decision,
+  releasable,
+  ResultLink,
+  useDecisionText,
+  useExtensionText,
+  useGrounds,
+  useWithholdings,
+  type Withholding,
+} from "../../shared/withholdings";
+import { useText } from "../../text";
+import { ErrorNote, Note } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
 import { Actions } from "../../ui/layout";
 import { Day, Member, Time } from "../../ui/marks";
-import { useDraft, useFilters } from "../../ui/state";
+import { usePrinting } from "../../ui/printing";
+import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { Findings, useFindings } from "./Findings";
-
-/**
- * A supervisor's decision. A withholding extends to the other operators of the same firm, which are called linked
- * operators. `lift` ends a direct withholding, and `release` ends one that this operator inherited from a linked
- * operator.
- */
-type Action = "withhold" | "lift" | "release";
 
 interface Props {
   authorization: Schemas["StandingAnswer"];
@@ -38,9 +39,9 @@ interface Props {
  * Returns the decisions that a supervisor can take. An inherited withholding can be replaced by a direct one, which
  * stays in force after the linked operator's withholding is lifted.
  */
-function availableActions({ withheld, hasArrangement }: Props): Action[] {
+function availableActions({ withheld, hasArrangement }: Props, own?: Withholding): Action[] {
   if (withheld) return withheld.extends ? ["release", "withhold"] : ["lift"];
-  return hasArrangement ? ["withhold"] : [];
+  return [...(hasArrangement ? ["withhold" as const] : []), ...(own && releasable(own) ? ["release" as const] : [])];
 }
 
 /**
@@ -57,9 +58,14 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
   const sameFirmQuery = useWithholdings({ same_firm: operator });
   const linkedOperators =
     sameFirmQuery.data?.filter(() => isToday).flatMap((it) => it.authorizations.slice(0, 1)) ?? [];
-  const inheritedFrom = linkedOperators.find((it) => it.operator === withheld?.extends);
+  const own = query.data?.find((it) => it.party === member && isToday);
+  const extensions = own?.extensions ?? [];
+  const relatives = linkedOperators.filter((it) => extensions.every(({ source }) => source.operator !== it.operator));
+  const extensionText = useExtensionText();
+  // A printout goes to outsiders such as a bank, so it omits the decisions of other members, as a proof's answer does.
+  const isPrinting = usePrinting();
   const [openedForm, setForm] = useState<{ action: Action; result?: string }>();
-  const actions = isToday && hasAnyRole("supervisor") ? availableActions(props) : [];
+  const actions = isToday && hasAnyRole("supervisor") ? availableActions(props, own) : [];
   const canWithhold = actions.includes("withhold");
   // The page "Today" links here with the URL parameter `withhold_for`, to open the form for a specific finding.
   const filters = useFilters("withhold_for");
@@ -80,25 +86,24 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
       {sameFirmQuery.error && !query.error && (
         <ErrorNote error={sameFirmQuery.error} retry={() => sameFirmQuery.refetch()} />
       )}
-      {linkedOperators.length > 0 && (
+      {extensions.length + relatives.length > 0 && (
         <Note tone="suspended">
-          {inheritedFrom && (
-            <p>
-              {t("source")} <OperatorLink authorization={inheritedFrom} /> {inheritedFrom.name}
+          {extensions.map((it, index) => (
+            <p key={index}>
+              {t("source")} <OperatorLink authorization={it.source} /> {it.source.name}. {extensionText(it)}
             </p>
-          )}
-          {linkedOperators.some((it) => it !== inheritedFrom) && <p>{t("relatives")}</p>}
-          {linkedOperators
-            .filter((it) => it !== inheritedFrom)
-            .map((linked) => (
-              <p key={linked.operator}>
-                <OperatorLink authorization={linked} /> {linked.name}
-              </p>
-            ))}
+          ))}
+          {relatives.length > 0 && <p>{t("relatives")}</p>}
+          {relatives.map((linked) => (
+            <p key={linked.operator}>
+              <OperatorLink authorization={linked} /> {linked.name}
+            </p>
+          ))}
           {withheld?.unrecorded && <p>{t("unrecorded")}</p>}
         </Note>
       )}
       {authorization.member === member &&
+        !isPrinting &&
         activeWithholdings.map((decision) => (
           <Note key={decision.party} tone="suspended">
             {decisionText(decision)} <ResultLink decision={decision} />
@@ -124,86 +129,15 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
   );
 }
 
-interface DecisionDialogProps extends Pick<Props, "authorization" | "name"> {
-  action: Action;
-  /** The id of the control result to preselect. */
-  result?: string;
-  /** This member's findings, to which a withholding can refer. */
-  findings: Schemas["FirmFinding"][];
-  onClose: () => void;
-}
-
-function DecisionDialog({
-  action,
-  result = "",
-  authorization,
-  name,
-  findings,
-  onClose,
-}: DecisionDialogProps): ReactElement {
-  const t = useText("withholding", "operators", "common");
-  const format = useFormat();
-  const findingText = useCategoriesText();
-  const rolesText = useRolesText();
-  const { member, number } = authorization;
-  const draft = useDraft(`${action}:${member}/${number}:${result}`, {
-    class: "",
-    reference: "",
-    effective: "",
-    result,
-  });
-  const results = action === "withhold" ? findings : [];
-  async function submit(): Promise<void> {
-    const { reference, effective, result } = draft.value;
-    const body = {
-      ...{ member, number, class: draft.value.class, reference: reference.trim(), effective: effective || undefined },
-      // A restored draft may name a control result that the form no longer offers. Omit that control result from the
-      // request.
-      result: results.find((it) => it.id === result)?.id,
-    };
-    const path = action === "withhold" ? "/v1/aeo/withholdings" : "/v1/aeo/withholdings/lift";
-    requireCommitted(await ok(api.POST(path, { params: WAIT, body })));
-    await refresh("aeo", "withholdings");
-    announce(t("done"));
-  }
-  return (
-    <FormDialog title={`${t(action)}: ${name}`} submit={t(action)} draft={draft} onSubmit={submit} onClose={onClose}>
-      <p>{t(`effect.${action}`)}</p>
-      <Select label={t("reason")} options={t.options("class")} required {...draft.bind("class")} />
-      <Input label={t("reference")} hint={t("ownReferenceHint")} optional maxLength={64} {...draft.bind("reference")} />
-      <Input
-        type="date"
-        label={t("effective")}
-        hint={t(action === "release" ? "releaseHint" : "effectiveHint")}
-        optional
-        max={isoDay()}
-        {...draft.bind("effective")}
-      />
-      {results.length > 0 && (
-        <Select
-          label={t("result")}
-          hint={t("resultHint")}
-          optional
-          blank={t("noResult")}
-          options={results.map((it) => [
-            it.id,
-            [findingText(it), format.time(it.controlled_ms), rolesText(it.roles)].filter(Boolean).join(", "),
-          ])}
-          {...draft.bind("result")}
-        />
-      )}
-      <Note tone="suspended">{t("public")}</Note>
-    </FormDialog>
-  );
-}
-
-/** All parties' decisions on an operator, newest first. */
+/** All parties' decisions on an operator, newest first. A printout has only this member's. */
 export function Decisions({ operator }: { operator: string }): ReactElement | false {
   const t = useText("withholding", "operators", "common");
   const groundsText = useGrounds();
   const { data = [] } = useWithholdings({ operator, lifted: true });
-  const rows = data.flatMap((it): Decision[] => [it, ...it.earlier.toReversed()]);
   const { member } = useSession();
+  const isPrinting = usePrinting();
+  const shown = data.filter((it) => !isPrinting || it.party === member);
+  const rows = shown.flatMap((it): Decision[] => [it, ...it.earlier.toReversed()]);
   const ownDecision = data.find((it) => it.party === member);
   // A decision's grounds (such as its reason) can be erased if they are private, but not if they are on the ledger.
   const groundsLocations = ownDecision ? [ownDecision, ...ownDecision.earlier].map((it) => it.grounds ?? "ledger") : [];

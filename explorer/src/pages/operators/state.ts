@@ -10,7 +10,11 @@ export async function load(path: Id, day: string | undefined) {
   );
   // The parameter `known` is the recorded time. Passing the same value makes all requests see the same ledger state.
   const known = String(asOf.time_ms);
-  const { arrangements, withheld } = await ok(
+  const {
+    arrangements,
+    withheld,
+    suspended_or_revoked: lost,
+  } = await ok(
     api.GET("/v1/aeo/numbers/{member}/{number}/eligibility", {
       params: { path, query: { date: String(asOf.effective_ms), known } },
     }),
@@ -26,7 +30,7 @@ export async function load(path: Id, day: string | undefined) {
       }),
     );
     if (entries.length === 0)
-      return { authorization, asOf, arrangements, withheld, history, versions, unchangedPeriods, day };
+      return { authorization, asOf, arrangements, withheld, lost, history, versions, unchangedPeriods, day };
     history.push(...entries);
   }
 }

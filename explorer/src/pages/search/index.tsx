@@ -5,18 +5,18 @@ import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
 import { READERS, recordPath } from "../../records/paths";
 import { Corrected, State } from "../../records/State";
-import { identifierText, OperatorLink, Standing, useFlawText } from "../../shared/operators";
-import { useDecisionText } from "../../shared/withholdings";
+import { useFlawText } from "../../shared/operators";
 import { useText } from "../../text";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { useListQuery } from "../../ui/history";
 import { Page, Section } from "../../ui/layout";
-import { Issuer, Member, Status } from "../../ui/marks";
+import { Member } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { ControlHits } from "./ControlHits";
+import { BranchAnswer, OperatorHits } from "./OperatorHits";
 
 const search = (q: string) => ok(api.GET("/v1/search", { params: { query: { q, words: true } } }));
 type SearchResults = Awaited<ReturnType<typeof search>>;
@@ -87,13 +87,18 @@ function Results({ results, q }: { results: SearchResults; q: string }): ReactEl
       )}
       {results.operators.length > 0 && (
         <Section title={t("operators")}>
-          <Operators label={operatorsText("authorizations")} rows={results.operators} />
+          {results.branch && <BranchAnswer answer={results.branch} />}
+          <OperatorHits
+            label={operatorsText("authorizations")}
+            rows={results.operators}
+            hidesAnswers={Boolean(results.branch)}
+          />
         </Section>
       )}
       {controlHits.length > 0 && <ControlHits hits={controlHits} />}
       {results.similar.length > 0 && (
         <Section title={t("similar")}>
-          <Operators label={t("similarOperators")} rows={results.similar} />
+          <OperatorHits label={t("similarOperators")} rows={results.similar} />
           <Note tone="suspended">{t("similarHint")}</Note>
         </Section>
       )}
@@ -128,45 +133,5 @@ function Results({ results, q }: { results: SearchResults; q: string }): ReactEl
         </p>
       )}
     </>
-  );
-}
-
-/** The table of matching authorizations, with the valid ones first. */
-function Operators({ label, rows }: { label: string; rows: SearchResults["operators"] }): ReactElement {
-  const t = useText("operators", "common");
-  const searchText = useText("search");
-  const { member } = useSession();
-  const decisionText = useDecisionText();
-  return (
-    <Table
-      label={label}
-      rows={rows.toSorted((one, other) => Number(other.standing === "valid") - Number(one.standing === "valid"))}
-      empty=""
-      columns={[
-        { title: t("operator"), cell: (it) => <OperatorLink authorization={it} name={it.name} /> },
-        {
-          title: t("status"),
-          cell: (row) => (
-            <>
-              {row.withheld && (
-                <div>
-                  <Status tone="ended">{t("notEligible")}</Status> {decisionText(row.withheld)}
-                </div>
-              )}
-              {/* A search does not return the eligibility, so a partner's status is never green. */}
-              <Standing standing={row.standing} isRefused={Boolean(row.withheld) || row.member !== member} />
-              {row.member !== member && row.standing === "valid" && !row.withheld && (
-                <div>
-                  <small>{searchText("issuerOnly")}</small>
-                </div>
-              )}
-            </>
-          ),
-        },
-        { title: t("issuer"), cell: (it) => <Issuer id={it.member} /> },
-        { title: t("number"), cell: (it) => <code>{it.number}</code> },
-        { title: t("identifier"), cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code> },
-      ]}
-    />
   );
 }

@@ -48,7 +48,7 @@ export function Agreement({ id }: { id: string }): ReactElement {
                 <p>{t(agreement.terms.shares.length > 0 ? "termsLead" : "textLead")}</p>
                 <Terms agreement={agreement} />
                 <Flags agreement={agreement} />
-                <PhotoWarning agreement={agreement} />
+                <RevealedFields agreement={agreement} />
               </Section>
             </Columns>
           );
@@ -71,10 +71,17 @@ function Flags({ agreement: { permits_flags } }: { agreement: AgreementData }): 
   return permits_flags ? <Note>{t("permitsFlags")}</Note> : <Note tone="suspended">{t("noFlags")}</Note>;
 }
 
-/** Tells the signers that photos may show a field that the agreement withholds. */
-function PhotoWarning({ agreement: { shown_by_photos } }: { agreement: AgreementData }): ReactElement | null {
+/** Tells the signers that other agreements or photos may reveal a field that the agreement withholds. */
+function RevealedFields({ agreement }: { agreement: AgreementData }): ReactElement {
   const t = useText("sharing");
-  return shown_by_photos?.length ? <Note tone="suspended">{t("photosShowPlace")}</Note> : null;
+  const format = useFormat();
+  const others = Object.keys(agreement.shared_elsewhere ?? {});
+  return (
+    <>
+      {others.length > 0 && <Note tone="suspended">{t("sharedElsewhere", { ids: format.list(others) })}</Note>}
+      {Boolean(agreement.shown_by_photos?.length) && <Note tone="suspended">{t("photosShowPlace")}</Note>}
+    </>
+  );
 }
 
 /** Warns that the agreement has clauses of a later release. */
@@ -203,7 +210,7 @@ function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null
             )}
           </p>
           {isSigningStep(openStep) && <Flags agreement={agreement} />}
-          {isSigningStep(openStep) && <PhotoWarning agreement={agreement} />}
+          {isSigningStep(openStep) && <RevealedFields agreement={agreement} />}
           {isSigningStep(openStep) && agreement.annex && <AnnexSummary agreement={agreement} />}
           {isSigningStep(openStep) && <Changes agreement={agreement} />}
           {isSigningStep(openStep) && agreement.terms.text && (

@@ -125,9 +125,13 @@ export function Awaiting({ notices, children }: { notices?: Notices; children: R
   );
   const ownFindings = notices?.total_own_findings ?? 0;
   const partnerFindings = notices?.total_results ?? 0;
-  const count = items.length + (approvable?.length ?? 0) + ownFindings;
+  const extensions = notices?.total_extensions ?? 0;
+  const namesakes = notices?.total_namesakes ?? 0;
+  const count = items.length + (approvable?.length ?? 0) + ownFindings + extensions + namesakes;
   const findingsText = [
     ownFindings > 0 && t("ownFindings", { count: ownFindings }),
+    extensions > 0 && t("extensions", { count: extensions }),
+    namesakes > 0 && t("namesakes", { count: namesakes }),
     partnerFindings > 0 && t("partnerFindings", { count: partnerFindings }),
   ]
     .filter(Boolean)

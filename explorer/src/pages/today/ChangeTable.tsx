@@ -1,6 +1,7 @@
 /** The table of authorizations that have lost or gained validity or benefits, or are scheduled to lose them. */
 import type { ReactElement, ReactNode } from "react";
 import type { Schemas } from "../../api/client";
+import { useScopeText } from "../../shared/coverage";
 import { mayBeGreen, OperatorLink, Standing } from "../../shared/operators";
 import { useRefusalText } from "../../shared/withholdings";
 import { useFormat, useText } from "../../text";
@@ -37,6 +38,7 @@ function useChangeDescription(): (change: Change) => [summary: string, detail?: 
       pairs.flatMap((it) => (it.type === type ? operatorsText.code("role", it.role) : []));
     return format.list([...new Set(pairs.map((it) => it.type))].map((it) => `${it} (${roles(it).join(", ")})`));
   }
+  const scopeText = useScopeText();
   return (change) => {
     const { cause, lost, decision, scheduled, benefits = [], valid_instead: validAlternative } = change;
     const refusal = decision && refusalText(decision);
@@ -56,7 +58,8 @@ function useChangeDescription(): (change: Change) => [summary: string, detail?: 
       t("lost"),
       validAlternative && (
         <>
-          {operatorsText("validOther")} <OperatorLink authorization={validAlternative} />
+          {operatorsText("validOther")} <OperatorLink authorization={validAlternative} />.{" "}
+          {t("onlyScope", { lost: scopeText([change.authorization]), valid: scopeText([validAlternative]) })}
         </>
       ),
     ];

@@ -20,7 +20,8 @@ import { dismissalOfAll, ROW_LIMITS, useDismiss, useNotices } from "./notices";
 import { OwnFindings } from "./OwnFindings";
 import { ResultTable } from "./ResultTable";
 import css from "./today.module.css";
-import { WithholdingTable } from "./Withholdings";
+import { ExtensionNotices, NamesakeNotices, useDecisionButton } from "./WithheldFirms";
+import { WithholdingNotices } from "./Withholdings";
 
 /** `children` places the section of the notices on the page. It also gets the notices, once they are loaded. */
 export function StatusChanges({
@@ -41,6 +42,7 @@ export function StatusChanges({
     sectionRef.current?.focus({ preventScroll: true });
   }
   const [dismiss, error] = useDismiss(() => confirm(t("dismissed")));
+  const [button, dialog] = useDecisionButton();
   const nextLimit = ROW_LIMITS.find((it) => it > limit);
   const moreButton = (shownCount: number, totalCount: number): ReactNode =>
     totalCount > shownCount && (
@@ -62,17 +64,20 @@ export function StatusChanges({
       total_withholdings = 0,
       extensions = [],
       total_extensions = 0,
+      namesakes = [],
+      total_namesakes = 0,
       own_findings = [],
       total_own_findings = 0,
     } = notices;
     const count = countNotices(notices);
     const areResultsPending = total_results === undefined;
     // Count the notices that "dismiss all" will dismiss. The request lists results, withholdings, their extensions to
-    // linked operators, and this member's findings one by one. Of these four kinds, it therefore dismisses only the
-    // notices that the page displays.
-    const shownCount = results.length + withholdings.length + extensions.length + own_findings.length;
+    // linked operators, namesakes, and this member's findings one by one. Of these kinds, it therefore dismisses only
+    // the notices that the page displays.
+    const shownCount =
+      results.length + withholdings.length + extensions.length + namesakes.length + own_findings.length;
     const remainingCount =
-      (total_results ?? 0) + total_withholdings + total_extensions + total_own_findings - shownCount;
+      (total_results ?? 0) + total_withholdings + total_extensions + total_namesakes + total_own_findings - shownCount;
     return (
       <>
         {count === 0 && (
@@ -88,9 +93,11 @@ export function StatusChanges({
         {moreButton(own_findings.length, total_own_findings)}
         {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} onHandled={() => confirm(t("handled"))} />}
         {moreButton(results.length, total_results ?? 0)}
-        {extensions.length > 0 && <WithholdingTable kind="extensions" rows={extensions} dismiss={dismiss} />}
+        {namesakes.length > 0 && <NamesakeNotices rows={namesakes} button={button} dismiss={dismiss} />}
+        {moreButton(namesakes.length, total_namesakes)}
+        {extensions.length > 0 && <ExtensionNotices rows={extensions} button={button} dismiss={dismiss} />}
         {moreButton(extensions.length, total_extensions)}
-        {withholdings.length > 0 && <WithholdingTable kind="notices" rows={withholdings} dismiss={dismiss} />}
+        {withholdings.length > 0 && <WithholdingNotices rows={withholdings} dismiss={dismiss} />}
         {moreButton(withholdings.length, total_withholdings)}
         {arrangements.length > 0 && <ArrangementNotices rows={arrangements} dismiss={dismiss} />}
         {agreements.length > 0 && <AgreementNotices rows={agreements} dismiss={dismiss} />}
@@ -120,6 +127,7 @@ export function StatusChanges({
         {error && <ErrorNote error={error} />}
         <Loaded query={query}>{renderLists}</Loaded>
       </Section>
+      {dialog}
     </div>
   );
   return children(section, query.data);

@@ -10,7 +10,7 @@ import { Awaiting } from "./Awaiting";
 import { FirstSteps } from "./FirstSteps";
 import { EXPIRY_WARNING_DAYS } from "./queries";
 import { StatusChanges } from "./StatusChanges";
-import { OpenWithholdings } from "./Withholdings";
+import { WithheldFirms } from "./WithheldFirms";
 
 export default function Today(): ReactElement {
   const t = useText("today");
@@ -24,7 +24,7 @@ export default function Today(): ReactElement {
       actions={<LinkButton href="/operators/check">{listCheckText("title")}</LinkButton>}
     >
       <StatusChanges>{(section, notices) => <Awaiting notices={notices}>{section}</Awaiting>}</StatusChanges>
-      <OpenWithholdings />
+      <WithheldFirms />
       <OutstandingErasures />
       {hasAnyRole("officer", "supervisor") && (
         <Section title={t("expiring", { days: EXPIRY_WARNING_DAYS })}>

@@ -28,7 +28,9 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
   });
   const { data, dataUpdatedAt, errorUpdatedAt, isFetching, refetch } = query;
   const differsFromList = (counts?: Notices): boolean =>
-    Boolean(data) && counts?.total_results !== undefined && counts.results_digest !== data?.results_digest;
+    Boolean(data) &&
+    counts?.total_results !== undefined &&
+    (counts.results_digest !== data?.results_digest || counts.total_namesakes !== data?.total_namesakes);
   const counts = useQuery({
     ...NOTICE_COUNTS,
     // If the two digests differ, either the counts or the list is outdated. Refetch the counts first. `isStale` below
@@ -110,6 +112,7 @@ export function dismissalOfAll(notices: Notices): Dismissal {
   return {
     until_ms: time_ms,
     withholdings: [...(notices.withholdings ?? []), ...(notices.extensions ?? [])].map(withholdingDismissal),
+    namesakes: notices.namesakes?.map((it) => it.authorization.operator),
     agreements: notices.agreements?.map(agreementDismissal),
     // Only the displayed results are dismissed, so that no seizure leaves the list unseen.
     findings: [...results.map(resultDismissal), ...(notices.own_findings ?? []).map(ownFindingDismissal)],

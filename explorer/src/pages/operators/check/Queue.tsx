@@ -11,10 +11,10 @@ import { useText } from "../../../text";
 import { announce, ErrorNote } from "../../../ui/feedback";
 import { Button, Check } from "../../../ui/fields";
 import { Actions } from "../../../ui/layout";
-import { Member, useMembers } from "../../../ui/marks";
+import { Member, Status, useMembers } from "../../../ui/marks";
 import css from "./check.module.css";
 import { type CheckResult, decide, type Decision, type Row } from "./checking";
-import { Company, useReasonText, Values } from "./parts";
+import { Company, isWithheldCandidate, useReasonText, Values } from "./parts";
 
 /** The keyboard shortcuts of the candidates. A row has at most ten candidates. */
 const KEYS = "1234567890";
@@ -50,6 +50,7 @@ export function Queue({ checkResult, unconfirmedRows, row, onMove }: Props): Rea
   });
   const { reset } = decision;
   useEffect(reset, [reset, row.position]);
+  const withholdingText = useText("withholding");
   const rowIndex = unconfirmedRows.indexOf(row);
   const submitDecision = (it: Decision): void => void (decision.isPending || decision.mutate(it));
   function accept(index: number): void {
@@ -103,6 +104,7 @@ export function Queue({ checkResult, unconfirmedRows, row, onMove }: Props): Rea
             <Member id={candidate.member} />
             {/* `isRefused` only keeps the badge from being green, because the match is not confirmed yet. */}
             <Standing standing={candidate.standing} isRefused />
+            {isWithheldCandidate(row, candidate) && <Status tone="ended">{withholdingText("action.withhold")}</Status>}
           </li>
         ))}
       </ul>

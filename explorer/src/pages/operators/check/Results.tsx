@@ -1,6 +1,7 @@
 /** The results of a list check: a summary, the rows, and the buttons that download an export or a proof. */
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
+import { LostAuthorizations, useStatusText } from "../../../shared/coverage";
 import { useIncompleteText, useNotPermittedText, useRolesText } from "../../../shared/findings";
 import { useLookoutText } from "../../../shared/lookouts";
 import { type Authorization, identifierText, OperatorLink, useStandingText } from "../../../shared/operators";
@@ -28,7 +29,7 @@ import {
   subjectOf,
 } from "./checking";
 import { Lines, lookoutsOf, merge, type Merged, Spellings, withMostFindings } from "./merged";
-import { Findings, Lookouts, useEvidenceText, useReasonText, valuesOf } from "./parts";
+import { Findings, isWithheldCandidate, Lookouts, useEvidenceText, useReasonText, valuesOf } from "./parts";
 import { Queue } from "./Queue";
 
 const PAGE_ROWS = 50;
@@ -86,6 +87,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     // Eligibility applies only to firms.
     const firmCount = rows.filter((it) => !subjectOf(it)).length;
     const noFirmsKey = rows.every((it) => it.container) ? "onlyContainers" : "noFirms";
+    const qualified = rows.filter((it) => it.suspended_or_revoked).length;
     const unidentified = firmCount - eligible - refused;
     const eligibleText =
       firmCount > 0 ? t("verdict", { eligible, count: firmCount }) : t(noFirmsKey, { count: rows.length });
@@ -99,6 +101,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
             <>
               {refused > 0 && <b>{eligibleText}</b>}{" "}
               {refused > 0 && unidentified > 0 && t("unidentified", { count: unidentified })}{" "}
+              {qualified > 0 && <b>{t("withLost", { count: qualified })}</b>}{" "}
               {count > 0 && <b className={css.alarm}>{t("withFindings", { count })}</b>}{" "}
               {lookoutCount > 0 && <b className={css.alarm}>{t("withLookouts", { count: lookoutCount })}</b>}
             </>
@@ -160,6 +163,7 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
     onSuccess: () => announce(t("watching", { count: operators.length })),
   });
   const standingText = useStandingText();
+  const statusText = useStatusText();
   const rolesText = useRolesText();
   const lookoutText = useLookoutText();
   const notPermittedText = useNotPermittedText(checkResult);
@@ -167,8 +171,16 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
   function exportRows(): Cell[][] {
     const day = isoDay(effective_ms);
     const time = new Date(checkResult.cut_off?.now_ms ?? known_ms).toISOString();
-    const describeAuthorization = (it: Authorization): string =>
-      [it.name, it.member, it.number, standingText(it)].filter(Boolean).join(", ");
+    const describeAuthorization = (it: Authorization, row: Row): string =>
+      [
+        it.name,
+        it.member,
+        it.number,
+        standingText(it),
+        isWithheldCandidate(row, it) && withholdingText("action.withhold"),
+      ]
+        .filter(Boolean)
+        .join(", ");
     type Column = [title: string, text: (row: Row) => Cell];
     const inputColumns = inputHeadings().map((title, index): Column => [title, (it) => it.cells[index]]);
     const findings: Column = [
@@ -194,7 +206,7 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
       [t("eligible"), (it) => (subjectOf(it) ? undefined : t(it.eligible ? "yes" : "no"))],
       ...(checkResult.findings ? [findings] : []),
       [t("result"), (it) => t(`outcome.${it.outcome}`)],
-      [t("reason"), reasonOf],
+      [t("reason"), (it) => [reasonOf(it), ...(it.suspended_or_revoked ?? []).map(statusText)].join(". ")],
       [t("match"), evidenceOf],
       [t("picked"), (it) => it.acceptedParts && valuesOf(it.acceptedParts).join(" ")],
       [t("operator"), (it) => it.authorization?.name],
@@ -202,7 +214,7 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
       [t("issuer"), (it) => it.authorization?.member],
       [t("number"), (it) => it.authorization?.number],
       [t("status"), ({ authorization }) => authorization && standingText(authorization)],
-      [t("others"), (it) => it.others.map(describeAuthorization).join("; ")],
+      [t("others"), (row) => row.others.map((it) => describeAuthorization(it, row)).join("; ")],
       [t("columnsRead"), () => columnsRead],
       [t("role"), () => (criteria.role ? t.code("role", criteria.role) : t("any"))],
       [t("types"), () => (criteria.type ? t.code("type", criteria.type) : t("any"))],
@@ -295,6 +307,11 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
   const candidates = (row: Row): ReactElement => (
     <div>
       <div>{row.others.map((it) => it.name ?? it.number).join(" · ")}</div>
+      {row.withheld_candidates && (
+        <div>
+          <Status tone="ended">{t("withheldCandidate")}</Status>
+        </div>
+      )}
       <Button
         kind="link"
         aria-label={`${t("review")}: ${t("line")} ${row.line}`}
@@ -370,6 +387,7 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
                 <div className={css.reason}>
                   <Status tone={TONES[row.outcome]}>{t(`outcome.${row.outcome}`)}</Status>
                   <small>{reasonOf(row)}</small>
+                  <LostAuthorizations rows={row.suspended_or_revoked} />
                   {other && (
                     <small>
                       {t("validOther")} <OperatorLink authorization={other} />

@@ -32,7 +32,7 @@ export const merge = (rows: Row[], evidenceOf: (row: Row) => string): Merged[] =
   groupBy(rows, (row) => {
     const { authorization, parts, match, outcome, reason, withheld } = row;
     const subject = authorization ? [authorization.member, authorization.number, evidenceOf(row)] : parts;
-    return [subject, match, outcome, reason, withheld];
+    return [subject, match, outcome, reason, withheld, row.covers, row.suspended_or_revoked];
   });
 
 /** Returns the entry with the most findings. The counts can differ if the entries use different identifiers. */

@@ -2,6 +2,7 @@
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { irregularitiesPath } from "../../../records/paths";
+import { useScopeText, useStatusText } from "../../../shared/coverage";
 import { useRolesText } from "../../../shared/findings";
 import { type Lookout, useLookoutText } from "../../../shared/lookouts";
 import { type Authorization, OperatorLink, useFlawText } from "../../../shared/operators";
@@ -23,6 +24,9 @@ export const shortened = (text: string): string =>
 /** Returns the checked values of a row, the name first. */
 export const valuesOf = (parts: Row["parts"]): string[] =>
   [...new Set(["name", ...PARTS] as const)].flatMap((it) => shortened(parts[it] ?? "") || []);
+
+export const isWithheldCandidate = (row: Row, candidate: Authorization): boolean =>
+  Boolean(row.withheld_candidates?.includes(candidate.operator));
 
 export function Values({ row }: { row: Row }): ReactElement {
   const [first, ...others] = valuesOf(row.parts);
@@ -95,12 +99,17 @@ export function useReasonText({ names, unnamed }: CheckResult): (row: Row) => st
   const t = useText("listCheck", "operators");
   const flawText = useFlawText();
   const refusalText = useRefusalText();
+  const scopeText = useScopeText();
+  const statusText = useStatusText();
   return (row) => {
     const { reason, withheld, flaw, arrangements, read_as, isRejected, authorization } = row;
     const subject = subjectOf(row);
     if (subject) return t("containerChecked", { container: subject.value });
     if (isRejected && !authorization) return t("rejected");
-    if (reason === "due") return t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
+    const ids = arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ");
+    if (reason === "due") return `${scopeText(row.covers ?? [])}. ${t("due", { ids })}`;
+    if (reason === "not-found" && row.head_office_only)
+      return [t("headOfficeOnly"), ...row.head_office_only.map(statusText)].join(" ");
     if (reason !== "not-found") return flaw ? flawText(flaw) : refusalText({ reason, withheld });
     // `read_as` is the identifier that the node recognized in the entry. If there is none, the entry may be a name. A
     // search by name can miss the operator if some or all of the operators' names are unavailable at this node.
