@@ -22,8 +22,9 @@ from network import CONTRACTS, ROOT, Network, eventually
 from precinto.verify import Trust, verify, verify_list
 from verdict_story import BACKDATED, ISSUER, PARTY, PAST, ROLES, TERMS, Account, Story, cnpj, form_of
 
-SEEDS = sorted({108, *range(int(os.environ.get("VERDICT_SEEDS", "4")))})
-"""In story 108, an identifier leads to a withheld operator, and to one whose TIN was released."""
+SEEDS = sorted({108, 174, *range(int(os.environ.get("VERDICT_SEEDS", "4")))})
+"""In story 108, an identifier leads to a withheld operator, and to one whose TIN was released. In story
+174, a branch's head office leads to a withheld operator that has only a site's role."""
 STEPS = 18
 UPGRADE_STEP = 8
 RESTARTS = {6: 2, 13: 1, 15: 2}

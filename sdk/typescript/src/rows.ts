@@ -217,21 +217,27 @@ export function rowDecider(
     const headSubjects = subjects.filter((it) => !ownSubjects.includes(it));
     const own = recordedFor(ownSubjects);
     const head = recordedFor(headSubjects);
-    const recorded = [...own, ...reducedForBranch(head, own)].filter(
-      ({ authorization: it }) => !only || (it.member === only[0] && it.number === only[1]),
-    );
-    const tags = subjects.map((it) => it.tag);
-    const authorizations = recorded.map((it) => it.authorization);
-    const withholdingLogs = (authorization: Authorization): Withholding[][] =>
-      withholdingLogsFor(inputs, authorization, { party, knownMs, tags }, authorizations);
+    const counts = ({ authorization: it }: Recorded): boolean =>
+      !only || (it.member === only[0] && it.number === only[1]);
+    const recorded = [...own, ...reducedForBranch(head, own)].filter(counts);
+    const isOwn = (authorization: Authorization): boolean =>
+      own.some((it) => it.authorization === authorization);
+    function withholdingLogs(authorization: Authorization): Withholding[][] {
+      const tags = (isOwn(authorization) ? ownSubjects : headSubjects).map((it) => it.tag);
+      const found = (isOwn(authorization) ? own : head).filter(counts).map((it) => it.authorization);
+      return withholdingLogsFor(inputs, authorization, { party, knownMs, tags }, found);
+    }
     const candidates = recorded.map((it) => candidateOf(it, withholdingLogs(it.authorization)));
     const isIssuerUnproven = candidates.some((it) => it.authorization.issuerLeft === "unproven");
     if (!arrangementListing || resolvedBySubject.includes(null) || isIssuerUnproven || isPartyUnproven) {
       return { ...emptyResult, proven: false, reason: "unproven" };
     }
     const bestCandidate = candidates.sort(compareCandidates).at(-1);
-    const isOwn = own.some((it) => it.authorization === bestCandidate?.authorization);
-    const decidingSubjects = bestCandidate ? (isOwn ? ownSubjects : headSubjects) : subjects;
+    const decidingSubjects = !bestCandidate
+      ? subjects
+      : isOwn(bestCandidate.authorization)
+        ? ownSubjects
+        : headSubjects;
     const verifiedIdentifiers = hasLookupKey &&
       !only && { identifiers: decidingSubjects.map((it) => it.identifier).filter((it) => it !== null) };
     if (!bestCandidate)

@@ -7,6 +7,7 @@ use super::{
     AeoType, AsOf, BenefitAnswer, BenefitReason, Mra, Standing, StandingAuthorization,
     SupplyChainRole,
     eligibility::{Eligibility, Question},
+    establishment::reduced_for_branch,
 };
 use crate::{hash::Hash, identity::MemberId, proof::Removals};
 
@@ -155,7 +156,40 @@ impl Inquiry {
         mras: &[Mra],
         removals: &Removals,
     ) -> Vec<Verdict> {
-        let found_tags = authorizations.iter().map(|it| it.authorization.operator);
+        let found = (queried_tags, authorizations);
+        self.best_last(self.evaluate_each(found, authorizations, mras, removals), removals)
+    }
+
+    /// Like [`Inquiry::verdicts_for`], but for a branch. `own` and `head_office` each have the
+    /// queried tags and the authorizations of one establishment. The head office's authorizations
+    /// count only in the roles in which they cover the branch.
+    #[doc(hidden)]
+    pub fn verdicts_for_branch(
+        &self,
+        own: (&[Hash], &[StandingAuthorization]),
+        head_office: (&[Hash], &[StandingAuthorization]),
+        mras: &[Mra],
+        removals: &Removals,
+    ) -> Vec<Verdict> {
+        let mut verdicts = self.evaluate_each(own, own.1, mras, removals);
+        for whole in head_office.1 {
+            let reduced = reduced_for_branch(core::slice::from_ref(whole), own.1);
+            let evaluated = self.evaluate_each(head_office, &reduced, mras, removals).into_iter();
+            verdicts.extend(evaluated.map(|it| Verdict { authorization: whole.clone(), ..it }));
+        }
+        self.best_last(verdicts, removals)
+    }
+
+    /// Evaluates `authorizations`. The withholdings of the queried tags, and of the operators of
+    /// everything that was found with them, apply.
+    fn evaluate_each(
+        &self,
+        (queried_tags, found): (&[Hash], &[StandingAuthorization]),
+        authorizations: &[StandingAuthorization],
+        mras: &[Mra],
+        removals: &Removals,
+    ) -> Vec<Verdict> {
+        let found_tags = found.iter().map(|it| it.authorization.operator);
         let verdicts = authorizations.iter().map(|standing| {
             let operator_tag = standing.authorization.operator;
             let withholding_or_lifting = removals.withholdings().governing(
@@ -172,7 +206,10 @@ impl Inquiry {
                 removals,
             )
         });
-        let mut verdicts = Vec::from_iter(verdicts);
+        verdicts.collect()
+    }
+
+    fn best_last(&self, mut verdicts: Vec<Verdict>, removals: &Removals) -> Vec<Verdict> {
         verdicts.sort_by_cached_key(|verdict| {
             let rank = verdict.closest().map(BenefitAnswer::rank);
             let standing = &verdict.authorization;

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     aeo::{
         AsOf, Authorization, Date, Mra, PublicIdentifier, StandingAuthorization,
-        establishment::{head_office, reduced_for_branch},
+        establishment::head_office,
         identifier,
         proven::{ProvenOperators, read_arrangements},
         verdict::{Coverage, Inquiry, Verdict, suspended_or_revoked},
@@ -258,20 +258,22 @@ impl PartInputs {
         let has_branch = row.subjects.iter().any(is_branch);
         let (own_subjects, head_subjects): (Vec<_>, Vec<_>) =
             row.subjects.iter().partition(|it| !has_branch || is_branch(it));
-        let own = Vec::from_iter(own_subjects.iter().copied().flat_map(find_authorizations));
-        let head = Vec::from_iter(head_subjects.iter().copied().flat_map(find_authorizations));
-        let reduced_head = reduced_for_branch(&head, &own);
-        let mut authorizations = [&own[..], &reduced_head].concat();
+        let [own_tags, head_tags] =
+            [&own_subjects, &head_subjects].map(|all| Vec::from_iter(all.iter().map(|it| it.tag)));
+        let [all_own, all_head] = [&own_subjects, &head_subjects]
+            .map(|all| Vec::from_iter(all.iter().copied().flat_map(find_authorizations)));
         // `row.only` is set if the entry is an authorization number. Other authorizations of the
-        // same operator are then ignored.
-        if let Some((member, number)) = &row.only {
-            authorizations.retain(|candidate| {
-                candidate.authorization.member == *member
-                    && candidate.authorization.number == *number
-            });
-        }
-        if authorizations
+        // same operator then do not decide.
+        let counts = |StandingAuthorization { authorization: it, .. }: &&StandingAuthorization| {
+            row.only
+                .as_ref()
+                .is_none_or(|(member, number)| it.member == *member && it.number == *number)
+        };
+        let [own, head] =
+            [&all_own, &all_head].map(|all| Vec::from_iter(all.iter().filter(counts).cloned()));
+        if own
             .iter()
+            .chain(&head)
             .any(|candidate| removals.is_unproven(&candidate.authorization.member))
             || (removals.is_unproven(party)
                 && mras.iter().any(|it| it.terms.parties.contains(party)))
@@ -279,9 +281,12 @@ impl PartInputs {
             return ProvenRow::without_verdict(UNPROVEN);
         }
         let mut result = ProvenRow::without_verdict("no-authorization");
-        let queried_tags = Vec::from_iter(row.subjects.iter().map(|it| it.tag));
-        let mut verdicts =
-            self.inquiry.verdicts_for(&queried_tags, &authorizations, mras, removals);
+        let mut verdicts = self.inquiry.verdicts_for_branch(
+            (&own_tags, &own),
+            (&head_tags, &head),
+            mras,
+            removals,
+        );
         result.covers = Coverage::of(&verdicts);
         let verdict = verdicts.pop();
         let subjects = match &verdict {
@@ -294,7 +299,7 @@ impl PartInputs {
         }
         if let Some(verdict) = verdict {
             if verdict.is_due() {
-                result.suspended_or_revoked = suspended_or_revoked(own.iter().chain(&head));
+                result.suspended_or_revoked = suspended_or_revoked(all_own.iter().chain(&all_head));
             }
             let deciding_authorization = &verdict.authorization.authorization;
             result.reason = verdict.reason();

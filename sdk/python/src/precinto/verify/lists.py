@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from datetime import datetime
-from functools import partial
 
 from precinto.aeo_types import AeoType, Identifier, Mra, Role, Standing, StandingAuthorization
 from precinto.cbor import encode
@@ -243,11 +242,9 @@ class _Part:
         # `reached` yields the authorizations that a tag resolves to, directly or through an alias.
         own = [it for tag, _ in own_subjects for it in inputs.reached(tag, self.party)]
         head = [it for tag, _ in head_subjects for it in inputs.reached(tag, self.party)]
-        authorizations = [
-            it
-            for it in own + reduced_for_branch(head, own)
-            if row.issuer_and_number in (None, (it.member, it.number))
-        ]
+        counted_own = [it for it in own if row.issuer_and_number in (None, (it.member, it.number))]
+        counted_head = [it for it in head if row.issuer_and_number in (None, (it.member, it.number))]
+        authorizations = counted_own + reduced_for_branch(counted_head, counted_own)
         involved_members = {it.member for it in authorizations} | {
             self.party for it in self.mras if self.party in it.parties
         }
@@ -258,9 +255,13 @@ class _Part:
         result = replace(result, proven=True, eligible=False)
         if not authorizations:
             return replace(result, reason="no-authorization", identifiers=self._verified_identifiers(row))
-        withholding_tags_of = partial(
-            inputs.governing, party=self.party, asked=tags, reached=authorizations
-        )
+
+        def withholding_tags_of(authorization: StandingAuthorization) -> set[str]:
+            is_own = authorization in counted_own
+            asked = [tag for tag, _ in (own_subjects if is_own else head_subjects)]
+            reached = counted_own if is_own else counted_head
+            return inputs.governing(authorization, party=self.party, asked=asked, reached=reached)
+
         reason, best_authorization = max(
             ((self._reason(it, withholding_tags_of(it)), it) for it in authorizations),
             key=_closeness_to_eligibility,
