@@ -9,7 +9,11 @@ use crate::cargo::root;
 
 /// The public items that the next release will freeze, by the start of their lines. A comment names
 /// the users of each.
-const NEEDED: &[&str] = &[];
+const NEEDED: &[&str] = &[
+    // A program that verifies a list proof reads both from each row.
+    "precinto_protocol::proof::list::ProvenRow.covers",
+    "precinto_protocol::proof::list::ProvenRow.suspended_or_revoked",
+];
 
 type Api = BTreeSet<String>;
 
