@@ -81,9 +81,10 @@ async fn conclude_on_results(network: &Network, id: &str, nodes: &[u64], options
         &format!("--at {at} --account supervisor agreement propose {id}{parties} {terms}{options}"),
     );
     for node in &nodes[1..] {
-        let chief = network.node(*node).client("supervisor");
-        let sign = async || chief.change_agreement(id, "sign", Some(WAIT)).await.ok();
-        eventually("the signature", PATIENCE, sign).await;
+        let client = network.client(*node);
+        eventually("the proposal", PATIENCE, async || client.agreement(id).await.ok()).await;
+        let at = network.member(*node);
+        printed(network, &format!("--at {at} --account supervisor agreement sign {id}"));
     }
 }
 
