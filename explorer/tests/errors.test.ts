@@ -45,7 +45,7 @@ test("every error code that a page can cause has a message", () => {
     not-a-carnet not-a-node not-the-holder not-to-be-sealed outside-validity re-export-before-import
     re-export-exceeds-import re-import-before-export re-import-exceeds-export stale-transfer unknown-item unknown-module
     unknown-movement unknown-node unknown-reading wrong-channel wrong-country`;
-  const handledByPages = "slow-client training-running";
+  const handledByPages = "decision-changed slow-client training-running";
   const codes = find(read("docs/integrating/ERRORS.md"), /^\| `([a-z-]+)`/gm);
   assertCovered(codes, (it) => `error.${it}` in errors, `${defects} ${otherClients} ${handledByPages}`);
 });
