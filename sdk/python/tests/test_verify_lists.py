@@ -87,7 +87,8 @@ def test_the_text_marks_what_is_not_proven(tmp_path, capsys):
     assert main(command(tmp_path, "two parts")) == 0
     text = capsys.readouterr().out
     for part in (
-        "1: ELIGIBLE [due]; uy-dna UY-RUT: valid; entry (not signed)",
+        "1: ELIGIBLE [due]; covers AEOS as exporter",
+        "covers AEOS as exporter (UY-RUT); uy-dna UY-RUT: valid; entry (not signed)",
         "tie: published; for 'duns' '150000011'",
         "14: NOT PROVEN [not-identified]",
         "Of 14 rows: 5 eligible, 8 not eligible, 1 not proven",
