@@ -112,6 +112,8 @@ struct Entry {
     last_evaluation: Option<Evaluation>,
     /// The query, while it is queued or being evaluated.
     pending_job: Option<EvaluationJob>,
+    /// The time at which the query was last queued.
+    queued_at: Instant,
     /// The value of `RatesVersion::changes` when a client first requested the metrics. An
     /// evaluation satisfies that client if the evaluated rates include at least this many changes.
     required_changes: Option<u64>,
@@ -161,6 +163,7 @@ impl Evaluations {
                 key,
                 last_evaluation: None,
                 pending_job: None,
+                queued_at: Instant::now(),
                 required_changes: None,
             });
             entries.len() - 1
@@ -196,6 +199,7 @@ impl Evaluations {
         let outcome = entry.last_evaluation.as_ref().map(|it| it.outcome.clone());
         if !is_current && is_due && entry.pending_job.is_none() && queued_count < MAX_WAITING {
             entry.pending_job = Some(job.clone());
+            entry.queued_at = Instant::now();
             // Move the entry to the back of the queue.
             let entry = entries.remove(index);
             entries.extend(entry);
@@ -222,9 +226,11 @@ impl Evaluations {
         latest
     }
 
-    /// Whether an evaluation is running or waiting.
-    pub(super) fn is_busy(&self) -> bool {
-        self.entries.lock().iter().any(|it| it.pending_job.is_some())
+    /// Returns the time since the oldest unfinished evaluation was queued; zero if there is none.
+    pub(super) fn backlog_age(&self) -> Duration {
+        let entries = self.entries.lock();
+        let unfinished = entries.iter().filter(|it| it.pending_job.is_some());
+        unfinished.map(|it| it.queued_at.elapsed()).max().unwrap_or_default()
     }
 
     /// Waits until a query is queued, and returns the oldest one.

@@ -200,14 +200,15 @@ impl Analytics {
         )
     }
 
-    /// Waits briefly for a current verdict. The wait is shorter while other evaluations are running
-    /// or queued, because a client that lists the models waits once for each of them.
+    /// Waits briefly for a current verdict. The wait is shorter if evaluations have been unfinished
+    /// for long, because a client that lists the models waits once for each of them.
     pub(super) async fn verdict(
         &self,
         model: &EvaluableModel,
         rates_version: &RatesVersion,
     ) -> VerdictReport {
-        let max_wait = if self.evaluations.is_busy() { VERDICT_WAIT / 5 } else { VERDICT_WAIT };
+        let max_wait =
+            VERDICT_WAIT.saturating_sub(self.evaluations.backlog_age()).max(VERDICT_WAIT / 5);
         let job = since_training_job(model);
         verdict_report(
             model,
