@@ -10,7 +10,7 @@ pub const NOT_A_PARTY: &str = "not-a-party";
 /// The member signed the agreement already.
 pub const ALREADY_SIGNED: &str = "already-signed";
 /// Under four-eyes approval, the person who initialled the agreement (gave the first approval)
-/// cannot also sign it.
+/// cannot also sign it. The same holds for the approval of an erasure or a retention period.
 pub const SAME_PERSON: &str = "same-person";
 /// The signature does not quote the digest of the agreement's annex.
 pub const ANNEX_NOT_QUOTED: &str = "annex-not-quoted";
@@ -27,3 +27,5 @@ pub const AGREEMENT_ENDED: &str = "agreement-ended";
 /// The period of an access report is invalid. It must end after the node's previous report was
 /// notarized, and must not end in the future.
 pub const WRONG_PERIOD: &str = "wrong-period";
+/// The retention period does not allow the cutoff yet.
+pub const NOT_DUE: &str = "cutoff-not-due";

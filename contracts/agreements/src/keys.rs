@@ -6,9 +6,16 @@ use precinto_contract::Key;
 use precinto_protocol::{
     agreements::{
         AGREEMENT, COPIES, DESTROYED, EraseCopies, HISTORY, INITIALS, READING, REPLACED,
-        REPLACED_DESTROYED, RecordRef, annex::ANNEX,
+        REPLACED_DESTROYED, RecordRef,
+        annex::ANNEX,
+        retention::{
+            CUTOFF, DECLARED, DECLARED_EVER, ExpiryDeclaration, HOLD, RETENTION, VALIDITY,
+        },
     },
+    commitment::RecordType,
+    hash::Hash,
     identity::NodeId,
+    records::Month,
 };
 
 /// Prefix of all agreements.
@@ -66,4 +73,28 @@ fn record_key(kind: &[u8], RecordRef { owner, record_type, id }: &RecordRef) -> 
 /// The record log of the access reports that a member's node has notarized.
 pub(crate) fn access_report_log(member: &str, node: NodeId) -> Key {
     Key::new(READING).with(member).with_u64(node)
+}
+
+pub(crate) fn retention(owner: &str, record_type: RecordType) -> Key {
+    Key::new(RETENTION).with(owner).with([record_type as u8])
+}
+
+pub(crate) fn cutoff(owner: &str, record_type: RecordType, month: Month) -> Key {
+    Key::new(CUTOFF).with(owner).with([record_type as u8]).with(month.0.to_be_bytes())
+}
+
+pub(crate) fn hold(record: &RecordRef) -> Key {
+    record_key(HOLD, record)
+}
+
+pub(crate) fn validity_end(owner: &str, commitment: &Hash) -> Key {
+    Key::new(VALIDITY).with(owner).with(commitment.as_bytes())
+}
+
+/// Returns the key of a node's last declaration, and that of this one among all of them.
+pub(crate) fn expiry_declaration(declaration: &ExpiryDeclaration) -> [Key; 2] {
+    let ExpiryDeclaration { owner, record_type, holder, node, cutoff, .. } = declaration;
+    let of_node =
+        |kind| Key::new(kind).with(owner).with([*record_type as u8]).with(holder).with_u64(*node);
+    [of_node(DECLARED), of_node(DECLARED_EVER).with(cutoff.0.to_be_bytes())]
 }

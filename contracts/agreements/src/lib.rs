@@ -1,5 +1,5 @@
-//! The contract `agreements`: sharing agreements, orders and declarations of erasure, and the root
-//! hashes of access reports, which tell owners how their records were read.
+//! The contract `agreements`: sharing agreements, retention periods, orders and declarations of
+//! erasure, and the root hashes of access reports, which tell owners how their records were read.
 //!
 //! # Mental model
 //! An agreement has immutable terms, and a separate status for each party:
@@ -24,14 +24,16 @@
 //! enough to suspend.
 //!
 //! Methods: `propose`, `sign`, `suspend`, `resume`, `leave`, `destroyed`, `erase-replaced`,
-//! `destroyed-replaced`, `erase-copies`, `reading`. Queries: `agreement`, `history`, `list`,
-//! `annexes`, `destructions`. Arguments and results are defined in
-//! [`precinto_protocol::agreements`], rejection codes in [`code`].
+//! `destroyed-replaced`, `erase-copies`, `reading`, `retain`, `hold`, `date-documents`, `expire`,
+//! `destroyed-expired`. Queries: `agreement`, `history`, `list`, `annexes`, `destructions`.
+//! Arguments and results are defined in [`precinto_protocol::agreements`], rejection codes in
+//! [`code`].
 //!
 //! # Invariants
 //! * A member changes only its own status. The transaction's author determines the member.
 //! * No member is bound by terms that it has not signed, or by an annex that it has not quoted.
 //! * Nothing is deleted.
+//! * A cutoff never falls, and rises only under a period that two persons approved 14 days before.
 //! * A node notarizes at most one access report (`reading`) for a period, and can never replace it.
 //!
 //! # What this crate must never depend on
@@ -50,6 +52,7 @@ mod keys;
 mod methods;
 mod queries;
 mod reading;
+mod retention;
 
 pub use annex::{MAX_CLAUSE_BYTES, MAX_CLAUSES};
 pub use fields::{MAX_PARTIES, MAX_TERMS_BYTES, MAX_WITHHELD};
@@ -57,7 +60,10 @@ pub use fields::{MAX_PARTIES, MAX_TERMS_BYTES, MAX_WITHHELD};
 use alloc::vec::Vec;
 
 use precinto_contract::{Contract, Host, Rejection, Result};
-use precinto_protocol::agreements::annex::Annex;
+use precinto_protocol::agreements::{
+    annex::Annex,
+    retention::{DATE_DOCUMENTS, DECLARE, EXPIRE, SET_HOLD, SET_PERIOD},
+};
 
 /// The contract.
 pub struct Agreements;
@@ -75,6 +81,11 @@ impl Contract for Agreements {
             "destroyed-replaced" => erasure::declare(host, args),
             "erase-copies" => erasure::erase_copies(host, args),
             "reading" => reading::notarize(host, args),
+            SET_PERIOD => retention::set_period(host, args),
+            SET_HOLD => retention::set_hold(host, args),
+            DATE_DOCUMENTS => retention::date_documents(host, args),
+            EXPIRE => retention::expire(host, args),
+            DECLARE => retention::declare(host, args),
             other => Err(Rejection::unknown_method(other)),
         }
     }

@@ -22,6 +22,8 @@
 //!   id, or `*`.
 //! * ([`READING`], member, node): record log of [`Reading`]s (the root hashes of access reports),
 //!   one entry per period.
+//! * `p`, `u`, `k`, `v` and `g`: the retention periods of members' own records, with their cutoffs,
+//!   holds, ends of validity and declarations.
 
 #[doc(hidden)]
 pub mod annex;
@@ -31,6 +33,8 @@ pub mod erasure;
 pub mod grant;
 pub mod query;
 pub mod reading;
+#[doc(hidden)]
+pub mod retention;
 pub mod terms;
 
 pub use copy::{CopyFacts, CopyState};

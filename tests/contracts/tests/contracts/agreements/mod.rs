@@ -2,6 +2,7 @@
 
 mod annex;
 mod fields;
+mod retention;
 
 use agreements::{Agreements, MAX_PARTIES, code};
 use precinto_contract::testing::{Failure, MockLedger, signer};
