@@ -64,6 +64,6 @@ pub use rules::{
 };
 pub use vault::{
     Arrival, CHUNK_BYTES, Defect, DefectKind, Entry, FileState, IndexPosition, MAX_FILE_BYTES,
-    MAX_PAGE_RECORDS, MAX_TERMS, Opening, Proposal, ReceivedReport, Reference, ReportProgress,
-    ReportedReads, Search, SearchPage, VAULT_FORMAT, Vault, VaultError,
+    MAX_PAGE_RECORDS, MAX_TERMS, Opening, Proposal, REPORT_RETENTION_MS, ReceivedReport, Reference,
+    ReportProgress, ReportedReads, Search, SearchPage, VAULT_FORMAT, Vault, VaultError,
 };

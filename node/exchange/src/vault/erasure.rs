@@ -6,6 +6,8 @@
 //! without the marker needs a wipe: either an erasure was interrupted, or an earlier release wrote
 //! the vault.
 //!
+//! Every erasure makes a wipe *urgent*, except that of an expired record.
+//!
 //! A *token* is the keyed hash of a search term, under which the index lists a record. A *manifest*
 //! is RocksDB's list of its table files.
 
@@ -58,6 +60,38 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
     pub fn erase_all(&self, commitments: &[Hash]) -> Result<usize, VaultError> {
+        self.delete_records(commitments, true)
+    }
+
+    /// Deletes records as [`Vault::erase_all`] does, but does not make a wipe urgent.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::File`].
+    pub fn erase_expired(&self, commitments: &[Hash]) -> Result<usize, VaultError> {
+        self.delete_records(commitments, false)
+    }
+
+    /// Returns the number of erasures so far, for [`Vault::has_wiped`].
+    pub fn erasure_count(&self) -> u64 {
+        self.erasure_count.load(Ordering::SeqCst)
+    }
+
+    /// Whether a wipe has covered the first `erasure_count` erasures.
+    pub fn has_wiped(&self, erasure_count: u64) -> bool {
+        self.wiped_count.load(Ordering::SeqCst) >= erasure_count
+    }
+
+    /// Makes the wipe of all erasures so far urgent.
+    pub fn hasten_wipe(&self) {
+        self.urgent_count.fetch_max(self.erasure_count(), Ordering::SeqCst);
+    }
+
+    /// Whether an urgent erasure still needs a wipe.
+    pub fn needs_urgent_wipe(&self) -> bool {
+        !self.has_wiped(self.urgent_count.load(Ordering::SeqCst))
+    }
+
+    fn delete_records(&self, commitments: &[Hash], is_urgent: bool) -> Result<usize, VaultError> {
         let _guard = self.references.lock();
         let mut batch = WriteBatch::default();
         let mut count = 0;
@@ -81,7 +115,10 @@ impl Vault {
         }
         {
             let _ring = self.ring.read();
-            self.write_erasure(batch)?;
+            match is_urgent {
+                true => self.write_erasure(batch)?,
+                false => self.write_deletions(batch)?,
+            }
         }
         self.damaged
             .lock()
@@ -137,7 +174,13 @@ impl Vault {
     }
 
     /// Writes a batch that deletes or replaces secrets. The caller holds the key ring's lock.
-    pub(super) fn write_erasure(&self, mut batch: WriteBatch) -> Result<(), VaultError> {
+    pub(super) fn write_erasure(&self, batch: WriteBatch) -> Result<(), VaultError> {
+        let result = self.write_deletions(batch);
+        self.hasten_wipe();
+        result
+    }
+
+    fn write_deletions(&self, mut batch: WriteBatch) -> Result<(), VaultError> {
         batch.delete(WIPED);
         self.erasure_count.fetch_add(1, Ordering::SeqCst);
         Ok(self.db.write_opt(batch, Synced)?)
@@ -151,16 +194,35 @@ impl Vault {
     /// [`VaultError::NotWiped`], [`VaultError::Full`], [`VaultError::Storage`]. The next call
     /// starts again.
     pub fn wipe(&self) -> Result<(), VaultError> {
+        self.wipe_until(|_| false)
+    }
+
+    /// Wipes as [`Vault::wipe`] does, but stops early after an urgent erasure, which this wipe would
+    /// delay without covering it.
+    ///
+    /// # Errors
+    /// As [`Vault::wipe`].
+    pub fn wipe_unless_overtaken(&self) -> Result<(), VaultError> {
+        self.wipe_until(|covered_count| self.urgent_count.load(Ordering::SeqCst) > covered_count)
+    }
+
+    /// Wipes, and gives up as soon as `must_stop` holds for the number of covered erasures.
+    pub(super) fn wipe_until(&self, must_stop: impl Fn(u64) -> bool) -> Result<(), VaultError> {
         let _wiping = self.wipe_lock.lock();
-        if self.db.get(WIPED)?.is_some() {
-            return Ok(());
-        }
         let erasures_at_start = {
             // While the ring is locked exclusively, every counted erasure has finished its write.
             let _ring = self.ring.write();
-            self.erasure_count.load(Ordering::SeqCst)
+            self.erasure_count()
         };
-        self.delete_stray_tokens()?;
+        if self.db.get(WIPED)?.is_some() {
+            self.wiped_count.store(erasures_at_start, Ordering::SeqCst);
+            return Ok(());
+        }
+        let must_stop = || must_stop(erasures_at_start);
+        self.delete_stray_tokens(must_stop)?;
+        if must_stop() {
+            return Ok(());
+        }
         let mut obsolete_files = self.files_named(|name| name.ends_with(".log"))?;
         self.flush()?;
         self.rewrite_secret_tables()?;
@@ -175,21 +237,22 @@ impl Vault {
         self.wait_until_deleted(obsolete_files, DELETE_TIMEOUT)?;
         let _ring = self.ring.write();
         // An erasure during this wipe needs another wipe, so the marker then stays absent.
-        if self.erasure_count.load(Ordering::SeqCst) == erasures_at_start {
+        if self.erasure_count() == erasures_at_start {
             self.db.put_opt(WIPED, [], Synced)?;
         }
+        self.wiped_count.store(erasures_at_start, Ordering::SeqCst);
         Ok(())
     }
 
     /// Deletes the tokens that lead to no record. They remain from a record that was damaged when
     /// it was erased, or from a copy that was replaced by a copy with different fields.
-    fn delete_stray_tokens(&self) -> Result<(), VaultError> {
+    fn delete_stray_tokens(&self, must_stop: impl Fn() -> bool) -> Result<(), VaultError> {
         let tokens = self.db.iterator_cf(self.table(TERMS), IteratorMode::Start);
         let mut commitment_prefixes: Vec<[u8; 8]> = Vec::new();
         for row in self.db.iterator_cf(self.table(KEYS), IteratorMode::Start) {
             commitment_prefixes.push(*row?.0.first_chunk().ok_or(VaultError::Undecodable(KEYS))?);
         }
-        for row in tokens {
+        for row in tokens.take_while(|_| !must_stop()) {
             let (key, _) = row?;
             let position = index::position(&key)?;
             if commitment_prefixes.binary_search(&position.commitment_prefix).is_err() {

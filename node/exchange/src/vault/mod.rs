@@ -64,6 +64,7 @@ use self::{
     index::Index,
     ring::Ring,
 };
+pub use reads::REPORT_RETENTION_MS;
 
 /// Maximum number of search terms per record. It limits how much of a long record is searchable.
 pub const MAX_TERMS: usize = 512;
@@ -216,8 +217,12 @@ pub struct Vault {
     /// never removed while a record refers to it.
     references: Mutex<()>,
     /// Number of writes that deleted or replaced secrets. Each requires a *wipe*, which removes the
-    /// old secrets from the database's files.
+    /// old secrets from the database's files. The first stands for the writes of earlier runs.
     erasure_count: AtomicU64,
+    /// The value of `erasure_count` up to which a wipe is urgent.
+    urgent_count: AtomicU64,
+    /// The value of `erasure_count` up to which the files are wiped.
+    wiped_count: AtomicU64,
     /// Held during a wipe.
     wipe_lock: Mutex<()>,
     /// Records and files that were found damaged since the vault opened, and not replaced yet.
@@ -281,7 +286,9 @@ impl Vault {
             ring: RwLock::new(ring),
             open_writers: OpenWriters::default(),
             references: Mutex::default(),
-            erasure_count: AtomicU64::default(),
+            erasure_count: AtomicU64::new(1),
+            urgent_count: AtomicU64::new(1),
+            wiped_count: AtomicU64::default(),
             wipe_lock: Mutex::default(),
             damaged: Mutex::default(),
             losses: Mutex::default(),

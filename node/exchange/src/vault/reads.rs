@@ -21,7 +21,7 @@ use super::{
 const MAX_REPORT_ENTRIES: usize = 20_000;
 
 /// Time for which owners can request an access report, in milliseconds: 30 days.
-const RETENTION_MS: u64 = 30 * 24 * 60 * 60 * 1000;
+pub const REPORT_RETENTION_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
 /// Reads that are not in an access report yet.
 #[derive(Encode, Decode)]
@@ -90,7 +90,7 @@ impl Vault {
         for (owner, list) in reports {
             batch.put_cf(self.table(REPORTS), report_key(until_ms, owner), cbor::encode(&list));
         }
-        let cutoff_key = until_ms.saturating_sub(RETENTION_MS).to_be_bytes();
+        let cutoff_key = until_ms.saturating_sub(REPORT_RETENTION_MS).to_be_bytes();
         batch.delete_range_cf(self.table(REPORTS), [0; 8], cutoff_key);
         self.db.write_opt(batch, Synced)?;
         Ok(root)

@@ -60,6 +60,27 @@ fn a_record_that_was_only_in_the_write_ahead_log_is_wiped() {
 }
 
 #[test]
+fn only_an_erasure_that_is_not_an_expiry_makes_the_wipe_urgent() {
+    let (_directory, vault) = new_vault();
+    assert!(vault.needs_urgent_wipe(), "an earlier run may have left an erasure");
+    vault.put(&[1, 2, 3].map(record)).unwrap();
+    vault.wipe().unwrap();
+    let state = || (vault.has_wiped(vault.erasure_count()), vault.needs_urgent_wipe());
+    assert_eq!(state(), (true, false));
+    let earlier_count = vault.erasure_count();
+    assert_eq!(vault.erase_expired(&[record(1).commitment]).unwrap(), 1);
+    assert_eq!((state(), vault.has_wiped(earlier_count)), ((false, false), true));
+    vault.hasten_wipe();
+    assert_eq!(state(), (false, true));
+    vault.wipe_unless_overtaken().unwrap();
+    assert_eq!(state(), (true, false));
+    vault.erase(&record(2).commitment).unwrap();
+    assert_eq!(state(), (false, true));
+    vault.wipe_until(|_| true).unwrap();
+    assert_eq!(state(), (false, true), "a wipe that gives up covers nothing");
+}
+
+#[test]
 fn a_vault_of_an_earlier_release_is_wiped_once() {
     let (directory, vault) = new_vault();
     vault.put(&[record(1)]).unwrap();
