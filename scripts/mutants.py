@@ -113,7 +113,7 @@ AREAS = (
     Area(
         "node/server/src/node/services",
         "server",
-        (unit_tests("server", "ledger_state::"),),
+        (unit_tests("server", "ledger_state::"), unit_tests("server", "exchange::custody::")),
         ("ledger_state", "ledger_state/*"),
     ),
     Area("node/member/src", "member", (MEMBER, API)),

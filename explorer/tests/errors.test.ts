@@ -42,9 +42,10 @@ test("every error code that a page can cause has a message", () => {
     built-in-contract document-surrendered expiry-too-far export-exceeds-list hand-over-not-accepted
     import-before-export import-exceeds-export key-not-rotated kind-mismatch last-admin malformed
     movement-not-cancellable movement-repeated no-author no-migration no-seat no-session no-title node-identity
-    not-a-carnet not-a-node not-the-holder not-to-be-sealed outside-validity re-export-before-import
-    re-export-exceeds-import re-import-before-export re-import-exceeds-export stale-transfer unknown-item unknown-module
-    unknown-movement unknown-node unknown-reading wrong-channel wrong-country`;
+    not-a-carnet not-a-node cutoff-not-due not-the-holder not-to-be-sealed outside-validity
+    re-export-before-import re-export-exceeds-import re-import-before-export re-import-exceeds-export
+    stale-transfer unknown-item unknown-module unknown-movement unknown-node unknown-reading
+    wrong-channel wrong-country`;
   const handledByPages = "decision-changed slow-client training-running";
   const codes = find(read("docs/integrating/ERRORS.md"), /^\| `([a-z-]+)`/gm);
   assertCovered(codes, (it) => `error.${it}` in errors, `${defects} ${otherClients} ${handledByPages}`);
@@ -66,7 +67,7 @@ test("every field that a contract refuses in a form has a message", () => {
   // Each exception is a field that no form lets the user type, or that the API validates first.
   for (const [resource, contract, exceptions] of [
     ["aeo", "aeo", "guard scheme value activations"],
-    ["agreements", "agreements", "owner holder two_persons replaces clauses"],
+    ["agreements", "agreements", "owner holder two_persons replaces clauses record_type months documents cutoff"],
     ["documents", "documents", "day goods holder kind"],
     ["tables", "reference-tables", "owner"],
   ]) {

@@ -43,6 +43,7 @@ interface Props {
 
 function changeKindOf(row: PreviewRow): string {
   if (repeatsEarlierVersion(row)) return "earlier";
+  if (row.comparison?.verdict === "expired") return "past-retention";
   const status = row.status_change;
   if (status && (status.request || row.verdict === "status")) return status.code;
   // Even if the authorization is unchanged, the row may supply the operator's name.
@@ -52,7 +53,7 @@ function changeKindOf(row: PreviewRow): string {
 /** The kinds of rows that the summary counts, in display order. */
 const COUNTED_KINDS = [
   ...CHANGE_CODES,
-  ...["new", "amend", "correction", "name", "unchanged", "earlier", "withdrawn"],
+  ...["new", "amend", "correction", "name", "unchanged", "earlier", "withdrawn", "past-retention"],
   ...["proposal-pending", "already-recorded", "kept", "expired", "not-granted"],
 ];
 
@@ -68,6 +69,7 @@ const EXAMPLE = "EXAMPLE-1";
 
 const TONES: Record<string, Tone> = {
   unchanged: "neutral",
+  "past-retention": "neutral",
   correction: "suspended",
   earlier: "suspended",
   withdrawn: "suspended",

@@ -68,6 +68,7 @@ const planRows = (rows: PreviewRow[], restore: boolean): Task[] =>
     if (isBad(row)) return { lines, position, errors, status, outcome: "skipped" };
     if (change?.code === "not-granted") return { lines, position, errors, outcome: "skipped", omitted: "not-granted" };
     const verdict = comparison?.verdict;
+    if (verdict === "expired") return { lines, position, errors, outcome: "skipped" };
     const omitted = verdict === "withdrawn" || (verdict === "earlier" && !restore) ? verdict : undefined;
     const document = omitted || verdict === "unchanged" ? undefined : row.document;
     return {

@@ -34,6 +34,7 @@ export function Notices({
         </Note>
       )}
       {record.sharing?.agreements.length === 0 && <Note tone="suspended">{t("uncovered")}</Note>}
+      {record.on_hold && <Note>{t("onHold")}</Note>}
       {record.partial && withheld.length + withheldConveyances.length === 0 && <p>{t("partial")}</p>}
       {record.partial && withheld.length > 0 && <p>{t("withheldFields", { list: format.list(withheld) })}</p>}
       {record.partial && withheldConveyances.length > 0 && (

@@ -40,7 +40,7 @@ export function Withdraw({ kind, record }: RecordProps): ReactElement {
   const title = `${action}: ${textAt(record.record as Json, "/reference") || `${record.id.slice(0, 8)}…`}`;
   return (
     <>
-      {record.withdrawn !== "rights" && hasAnyRole("supervisor") && (
+      {record.withdrawn !== "rights" && record.state !== "expired" && hasAnyRole("supervisor") && (
         <Button onClick={() => setBaseVersion(record.version)}>{action}</Button>
       )}
       {baseVersion !== undefined && (

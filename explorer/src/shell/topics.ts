@@ -16,6 +16,7 @@ const TOPICS: Record<string, string> = {
   "/analytics/hit-rate": "guides/check-model",
   "/images": "guides/annotate-scans",
   "/sharing": "guides/share-records",
+  "/sharing/retention": "guides/set-retention",
   "/documents": "using/RECORDS",
   "/tables": "using/TABLES",
   "/ledger": "CONCEPTS",

@@ -4,7 +4,7 @@
 //! The parameter `history` holds the control results that may be used now, not the history of the
 //! ledger.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use minicbor::{Decoder, decode};
 use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
@@ -25,11 +25,32 @@ pub struct Health {
     pub records: u64,
     /// Training records that are withdrawn, erased, or no longer covered by an agreement.
     pub uncovered: u64,
+    /// Training records whose owner's retention period has ended.
+    pub expired: u64,
     /// Members whose results now contribute to the rates of findings, but were not in the training
     /// data.
     pub new_members: Vec<String>,
     /// Warnings for those who approve or use the model.
     pub warnings: Vec<Warning>,
+}
+
+/// The numbers of training records that may no longer be used.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct MissingRecords {
+    /// The uncovered records of each owner, in the order of the owners' ids.
+    pub uncovered: Vec<u64>,
+    /// The expired records.
+    pub expired: u64,
+}
+
+/// Returns the warning for a model of whose `records` so many have expired that the rates differ
+/// from those of its training.
+pub fn expiry_warning(expired: u64, records: u64) -> Option<Warning> {
+    let message = format!(
+        "{expired} of the model's {records} training records have expired. Train a new model."
+    );
+    (expired > 0 && expired as f64 >= UNCOVERED_WARNING_SHARE * records as f64)
+        .then(|| Warning::new("expired-data", message))
 }
 
 impl TrainingRecords {
@@ -63,16 +84,28 @@ impl TrainingRecords {
         Date(results.map(|it| it.day().0 + 1).max().unwrap_or(0))
     }
 
-    /// Returns, for each owner, the number of training records that are missing from `history`.
-    pub fn count_missing(&self, history: &History) -> Vec<u64> {
-        let missing = |fingerprints: &Vec<_>| {
-            fingerprints.iter().filter(|it| !history.contains(**it)).count() as u64
-        };
-        self.0.values().map(missing).collect()
+    /// Counts the training records that are missing from `history`. Those in `expired` are counted
+    /// separately.
+    pub fn count_missing(
+        &self,
+        history: &History,
+        expired: &BTreeSet<Fingerprint>,
+    ) -> MissingRecords {
+        let mut counts = MissingRecords { uncovered: Vec::new(), expired: 0 };
+        for fingerprints in self.0.values() {
+            let mut uncovered = 0;
+            for missing in fingerprints.iter().filter(|it| !history.contains(**it)) {
+                *(if expired.contains(missing) { &mut counts.expired } else { &mut uncovered }) +=
+                    1;
+            }
+            counts.uncovered.push(uncovered);
+        }
+        counts
     }
 
-    /// Describes the model's health. `uncovered` is the result of [`Self::count_missing`].
-    pub fn health(&self, history: &History, uncovered: &[u64]) -> Health {
+    /// Describes the model's health. `missing` is the result of [`Self::count_missing`].
+    pub fn health(&self, history: &History, missing: &MissingRecords) -> Health {
+        let MissingRecords { uncovered, expired } = missing;
         let records = self.record_count() as u64;
         let missing_count = uncovered.iter().sum::<u64>();
         let affected_owners =
@@ -93,6 +126,7 @@ impl TrainingRecords {
             );
             warnings.push(Warning::new("uncovered-data", message));
         }
+        warnings.extend(expiry_warning(*expired, records));
         let members = history
             .members()
             .map(|(member, _)| member)
@@ -107,6 +141,6 @@ impl TrainingRecords {
             );
             warnings.push(Warning::new("new-members", message));
         }
-        Health { records, uncovered: missing_count, new_members, warnings }
+        Health { records, uncovered: missing_count, expired: *expired, new_members, warnings }
     }
 }

@@ -80,7 +80,7 @@ pub use consignment::Consignment;
 pub use evaluation::{Evaluations, LabelledDeclarations};
 pub use fairness::Needed;
 pub use features::{FEATURES, Feature, Features};
-pub use health::{Health, TrainingRecords};
+pub use health::{Health, MissingRecords, TrainingRecords, expiry_warning};
 pub use history::{Fingerprint, History};
 pub use label::{ControlResult, backdate_imported};
 pub use model::{Head, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, Model, ModelError, Parameters};

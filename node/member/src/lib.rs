@@ -12,6 +12,7 @@
 //! * [`withholdings`] stops a firm's benefits, and extends that decision to linked operators.
 //! * [`screening`] compares a consignment with findings, withholdings and [`lookouts`].
 //! * [`notices`] selects the changes and findings that an account has not dismissed.
+//! * [`retention`] lets the member's own records expire.
 //! * [`mappings`] and [`webhooks`] store the member's settings for imports and deliveries.
 //!
 //! # Invariants
@@ -38,6 +39,7 @@ pub mod mappings;
 mod member;
 pub mod names;
 pub mod notices;
+pub mod retention;
 pub mod screening;
 pub mod spellings;
 pub mod store;

@@ -10,6 +10,7 @@ use crate::{
     lookouts::Lookouts,
     mappings::Mappings,
     notices::{handled::HandledResults, linker::FindingLinker, watching::WatchLists},
+    retention::Expirer,
     spellings::Spellings,
     store::Siblings,
     withholdings::{announced::AnnouncedExtensions, extender::Extender, grounds::Grounds},
@@ -29,6 +30,8 @@ pub struct Member {
     pub extender: Arc<Extender>,
     /// The extensions that were made together with their withholding.
     pub announced: AnnouncedExtensions,
+    /// Applies the retention periods of the member's own records.
+    pub expirer: Arc<Expirer>,
     /// Links findings to operators.
     pub findings: FindingLinker,
     /// The firms and containers that officers want stopped.
@@ -44,7 +47,8 @@ pub struct Member {
 }
 
 impl Member {
-    /// Opens the decisions in the store of `siblings`, and starts the task that records extensions.
+    /// Opens the decisions in the store of `siblings`, and starts the tasks that record extensions
+    /// and cutoffs.
     pub fn start(
         node: Arc<dyn NodePort>,
         search: Arc<dyn SearchPort>,
@@ -63,7 +67,10 @@ impl Member {
             extender.clone(),
             lookouts.clone(),
         );
+        let expirer =
+            Expirer::start(node.clone(), records.clone(), grounds.clone(), siblings.clone());
         Member {
+            expirer,
             node,
             search,
             records,

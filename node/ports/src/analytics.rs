@@ -211,11 +211,14 @@ pub struct ModelHealth {
     pub records: u64,
     /// Number of those that are withdrawn, erased, or no longer covered by an agreement.
     pub uncovered: u64,
+    /// Number of those whose owner's retention period has ended. They are not in `uncovered`.
+    #[schema(required = false)]
+    pub expired: u64,
     /// Members whose control results now contribute to the hit rates, but were not in the training
     /// data.
     pub new_members: Vec<String>,
     /// Warnings: `not-better-than-random`, `worse-than-card`, `scores-not-recorded`,
-    /// `not-evaluated`, `uncovered-data`, `new-members`.
+    /// `not-evaluated`, `uncovered-data`, `expired-data`, `new-members`.
     pub warnings: Vec<ModelWarning>,
     /// Whether the model still works.
     #[schema(required = false)]

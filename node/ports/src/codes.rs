@@ -209,6 +209,12 @@ pub const WITHHOLDING_NOT_RECORDED: &str = "withholding-not-recorded";
 pub const DECISION_CHANGED: &str = "decision-changed";
 /// The change is based on a version that is no longer the newest.
 pub const NOT_NEWEST: &str = "not-newest";
+/// The retention period of the record has ended.
+pub const RECORD_EXPIRED: &str = "record-expired";
+/// A hold prevents the erasure of the record.
+pub const RECORD_HELD: &str = "record-held";
+/// Another node of the member runs an earlier release, which cannot carry out the request.
+pub const SIBLING_OUTDATED: &str = "sibling-outdated";
 /// The record has no earlier version that a correction has replaced.
 pub const NOTHING_REPLACED: &str = "nothing-replaced";
 /// An agreement with the owner of the records is still in force.
@@ -389,6 +395,10 @@ const CONTRACTS: &[CodeInfo] = &[
     info("earlier-version", 409, "Earlier version", "The record was corrected after this content was filed. To undo the correction, name the newest version in `follows`, or pass --restore."),
     info("duplicate-reference", 409, "Duplicate reference", "Compare the two records, and withdraw one of them. `precinto fsck` lists all such records."),
     info("record-withdrawn", 409, "Record withdrawn", "A withdrawal is final. File the correct record under another id."),
+    info(RECORD_EXPIRED, 409, "Record expired", "An expired record never returns. `precinto record retention` shows the period."),
+    info(RECORD_HELD, 409, "Record held", "If the record is no longer needed, end the hold with `precinto record retention TYPE --release ID`."),
+    info("cutoff-not-due", 409, "Cutoff not due", "The node raises a cutoff automatically, once the ledger's time allows it."),
+    info(SIBLING_OUTDATED, 409, "Sibling outdated", "Upgrade and start the named node, or retire it if it is lost."),
     info(NOTHING_REPLACED, 409, "No replaced version", "File the correction first. To erase the whole record, withdraw it for the reason `rights`."),
     info(AGREEMENT_IN_FORCE, 409, "Agreement not ended", "Leave the agreement first (`precinto agreement leave`), or erase single records."),
     info(UNKNOWN_FILE, 404, "Unknown file", "Check which files the record lists."),

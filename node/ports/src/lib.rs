@@ -26,6 +26,7 @@ pub mod problems;
 mod proof;
 mod read_context;
 mod records;
+mod retention;
 mod search;
 mod submission;
 mod tlog;
@@ -61,6 +62,7 @@ pub use records::{
     RecordOpening, RecordPage, RecordSearch, RecordsPort, Sharing, StoredRecord, TableObstacle,
     TableReceivers,
 };
+pub use retention::{ExpiryProgress, RecordAges, RetentionChange, RetentionState};
 pub use search::{
     CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, IndexGuard, LeftOut,
     NameMatches, OriginCount, SearchPort, SeizedQuantity, SummaryRow, SummaryScope,

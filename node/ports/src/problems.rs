@@ -146,6 +146,12 @@ codes! {
     UpgradeUnfinished, "upgrade-unfinished", Warning,
         "The channel still uses the protocol version or the contracts of an earlier release, or has not enabled governance",
         "Once every node is upgraded, one member's admin runs the commands that `precinto status` shows, and the members vote";
+    ExpiryComing, "expiry-coming", Warning,
+        "Two supervisors have approved a new or shorter retention period, which starts within 14 days. It will erase own records permanently",
+        "Have a supervisor check the count with `precinto record retention`. One supervisor can cancel or lengthen the period";
+    ExpiryPostponed, "expiry-postponed", Warning,
+        "Own records have passed their retention period, but the node does not let them expire",
+        "If open withholdings cite results, a supervisor lists them with `precinto record retention control-result`, and holds each or erases its grounds. Otherwise start the member's other nodes, and run `precinto exchange status`";
     BackupOverdue, "backup-overdue", Warning,
         "The last good backup is older than `backup.max_age_hours`",
         "Check `systemctl status 'precinto-backup@*'`, or run `precinto node backup` with `--ledger` and `--check`";

@@ -9,11 +9,13 @@ use minicbor::{Decode, Encode};
 use precinto_import::tables::{Contents, Correlation, PlaceNames};
 use precinto_library::LabelTables;
 use precinto_protocol::{
-    agreements::{CopyState, EraseCopies, Purpose, RecordRef, reading::Content},
+    agreements::{
+        CopyState, EraseCopies, Purpose, RecordRef, reading::Content, retention::Retention,
+    },
     commitment::Disclosure,
     hash::Hash,
     identity::MemberId,
-    records::{RecordId, Version, WithdrawalReason},
+    records::{Month, RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
     tables::{Publish, TableVersion},
     transaction::TransactionId,
@@ -30,6 +32,7 @@ use crate::{
     exchange::{AccessReport, ExchangeStatus, Holder},
     feed::{ChangesQuery, RecordChanges},
     port::{BoxFuture, Cursor, EventView, NodeError, OfficerCall, PortFuture},
+    retention::{RecordAges, RetentionChange, RetentionState},
     submission::{Comparison, Submission},
 };
 
@@ -96,6 +99,31 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Validates an order to erase this member's copies of another member's records. Returns the
     /// contract call to submit.
     fn erase_copies_call(&self, order: EraseCopies) -> PortFuture<'_, OfficerCall>;
+
+    /// Returns this member's retention period for a type, as it is now.
+    fn own_retention(&self, record_type: RecordType) -> PortFuture<'_, Retention>;
+
+    /// Returns this member's retention periods, one for each type, and then those of other members.
+    fn retention_states(&self) -> PortFuture<'_, Vec<RetentionState>>;
+
+    /// Counts this member's records of a type by age. A count that takes long is reused for a while.
+    fn record_ages(&self, record_type: RecordType) -> PortFuture<'_, Arc<RecordAges>>;
+
+    /// Validates a change of a retention period or a hold. Returns the contract call to submit.
+    fn retention_call(&self, change: RetentionChange) -> PortFuture<'_, OfficerCall>;
+
+    /// Returns the months to which this member's cutoffs can be raised now.
+    fn due_cutoffs(&self) -> PortFuture<'_, Vec<(RecordType, Month)>>;
+
+    /// Returns those of this member's control results that a cutoff at `month` would erase.
+    fn expiring_results(&self, month: Month, ids: Vec<RecordId>) -> PortFuture<'_, Vec<RecordId>>;
+
+    /// Submits the next calls on the way to a cutoff, without waiting for their outcome. The caller
+    /// repeats this while the cutoff is due.
+    fn raise_cutoff(&self, record_type: RecordType, month: Month) -> PortFuture<'_, ()>;
+
+    /// Whether this member's record with a reference has expired.
+    fn has_expired(&self, record_type: RecordType, reference: String) -> PortFuture<'_, bool>;
 
     /// Counts the records of `owner` that this node holds in at least one version.
     fn count_copies(&self, owner: MemberId) -> PortFuture<'_, u64>;
@@ -487,6 +515,8 @@ pub struct StoredRecord {
     pub earlier_copy: Option<EarlierCopy>,
     /// Whether the owner has lost the document.
     pub lost: bool,
+    /// Whether this member owns the record, and holds it beyond its retention period.
+    pub is_held: bool,
     /// The terms of use of a partner's document; `None` if this member owns the record, or
     /// `document` is `None`.
     pub sharing: Option<Sharing>,

@@ -64,8 +64,9 @@ impl Submission {
 }
 
 /// The relation of a document to the record with its reference: `new`, `unchanged`, `correction`,
-/// `earlier` (the document repeats a replaced version, and is filed only with `follows`), or
-/// `withdrawn` (the record takes no further version).
+/// `earlier` (the document repeats a replaced version, and is filed only with `follows`),
+/// `withdrawn` (the record takes no further version), or `expired` (the retention period has ended:
+/// an import skips the document).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum RecordVerdict {
@@ -80,6 +81,8 @@ pub enum RecordVerdict {
     Earlier,
     /// The record is withdrawn.
     Withdrawn,
+    /// The record has expired, or the document is older than the member's cutoff.
+    Expired,
 }
 
 /// The result of comparing a valid document with the versions on record.

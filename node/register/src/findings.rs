@@ -19,7 +19,7 @@ use precinto_protocol::{
     aeo::{DAY_MS, Date},
     agreements::Purpose,
     identity::MemberId,
-    records::{Category, RecordId, Version, WithdrawalReason},
+    records::{Category, Month, RecordId, Version, WithdrawalReason},
 };
 use precinto_records::{Facts, parse_time, prompted_by};
 use serde_json::Value;
@@ -166,6 +166,8 @@ pub enum Absence {
     Awaited,
     /// The member is no longer allowed to use the finding.
     Ended,
+    /// The finding has expired under its owner's retention period.
+    Expired,
 }
 
 /// The findings that the member may use now, and the recent revisions.
@@ -228,6 +230,18 @@ impl Findings {
     pub fn incomplete_owners(&self) -> Vec<MemberId> {
         let incomplete = self.missing.iter().filter(|(_, ids)| !ids.is_empty());
         incomplete.map(|(owner, _)| owner.clone()).collect()
+    }
+
+    /// Returns the ids of an owner's results in this index whose control may precede a month.
+    pub fn possibly_before(&self, owner: &str, month: Month) -> Vec<RecordId> {
+        // The public month can be the previous one if it is taken in another time zone.
+        let may_precede =
+            |it: &Finding| Month::of(Date(it.controlled_on.0.saturating_sub(2))) < month;
+        let old = self.all.iter().filter(|(_, finding)| may_precede(finding)).map(|(key, _)| key);
+        let absent = self.absences.iter().filter(|(_, it)| **it != Absence::Expired);
+        let keys = old.chain(self.revisions.keys()).chain(absent.map(|(key, _)| key));
+        let ids = keys.filter(|(member, _)| member == owner).map(|(_, id)| id);
+        ids.chain(self.missing.get(owner).into_iter().flatten()).copied().collect()
     }
 
     /// Returns the reason for a finding's absence, if one is recorded.

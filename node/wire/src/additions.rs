@@ -261,6 +261,8 @@ pub struct Record {
     pub replaces_held: Option<u32>,
     /// The fields that the owner does not share.
     pub withheld: Vec<String>,
+    /// Whether the owner has put a hold on the record.
+    pub on_hold: bool,
 }
 
 /// The public facts of a model's record. The Rust client exposes these facts only as untyped JSON.

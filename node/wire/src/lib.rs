@@ -29,6 +29,7 @@ pub mod lookouts;
 pub mod mentions;
 pub mod notation;
 pub mod results;
+pub mod retention;
 pub mod screening;
 pub mod spellings;
 pub mod withholdings;

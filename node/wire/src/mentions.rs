@@ -54,6 +54,17 @@ pub struct MentionsAnswer {
     #[serde(default)]
     #[schema(required = false)]
     pub lookouts: Vec<Lookout>,
+    /// On the first page: the watch lists that have the firm, including those of disabled accounts.
+    /// They are not part of the answer to the data subject.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub watch_lists: Vec<MentioningWatchList>,
+    /// On the first page: this member's withholding decisions, on any firm, whose reference mentions
+    /// the person or firm. They are not part of the answer to the data subject. `ledger` has the
+    /// decisions on the firm itself.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub grounds: Vec<MentioningGrounds>,
     /// On the first page: the ledger's entries on each firm that has one of the identifiers or the
     /// name.
     #[serde(default)]
@@ -169,6 +180,35 @@ pub struct MentioningMapping {
     pub kind: String,
     /// Name of the mapping.
     pub name: String,
+}
+
+/// An account's watch list that has a firm.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MentioningWatchList {
+    /// Name of the account.
+    pub account: String,
+    /// Lookup tags of the matching operators.
+    pub operators: Vec<String>,
+    /// The identifiers that the list stores for them, such as `duns 271828182`.
+    pub identifiers: Vec<String>,
+}
+
+/// The grounds of a withholding decision, whose reference mentions a person or a firm.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MentioningGrounds {
+    /// Lookup tag of the operator on which the member decided.
+    pub operator: String,
+    /// Id of the member that granted one of the operator's authorizations.
+    pub issuer: Option<String>,
+    /// Number of that authorization.
+    pub number: Option<String>,
+    /// The reference of the decision.
+    pub reference: String,
+    /// Time at which the ledger recorded the decision, Unix time in milliseconds.
+    pub recorded_ms: u64,
+    /// Whether a supervisor can erase the grounds. Release 0.5 stored them on the ledger.
+    pub erasable: bool,
 }
 
 /// The part of the answer that one document contributes.

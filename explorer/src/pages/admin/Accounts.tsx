@@ -14,7 +14,7 @@ import css from "./admin.module.css";
 import { NAME_CONSTRAINTS, reloadUsers, RolesField, useRoleNames, USERS_QUERY } from "./parts";
 
 type User = Schemas["UserAnswer"];
-type Action = "roles" | "password" | "disable" | "enable" | "share";
+type Action = "roles" | "password" | "disable" | "enable" | "erase" | "share";
 
 /**
  * Whether an account is not yet shared with the member's other nodes, and can be. The account `admin` cannot be shared,
@@ -32,8 +32,8 @@ export function Accounts(): ReactElement {
   // Administrators cannot disable their own account here. They change their own password in the account dialog.
   function actions(user: User): Action[] {
     if (user.name === account.name) return user.sso ? [] : ["roles"];
-    const toggle = user.disabled ? "enable" : "disable";
-    return user.sso ? [toggle] : ["roles", "password", toggle];
+    const access: Action[] = user.disabled ? ["enable", "erase"] : ["disable"];
+    return user.sso ? access : ["roles", "password", ...access];
   }
   return (
     <>
@@ -152,15 +152,24 @@ function ChangeAccount({ user, action, onClose }: { user: User; action: Action; 
     if (action === "roles") await ok(api.PUT("/v1/users/{name}/roles", { params, body: { roles } }));
     else if (action === "password")
       await ok(api.PUT("/v1/users/{name}/password", { params, body: { password: password.read() } }));
+    else if (action === "erase")
+      await ok(api.POST("/v1/users/{name}/disable", { params: { ...params, query: { erase: true } } }));
     else await ok(api.POST(`/v1/users/{name}/${action}`, { params }));
     await reloadUsers();
     announce(t("saved"));
   }
   const label = t(`do.${action}`);
+  const reachesAllNodes = action === "share" || action === "erase";
   return (
-    <FormDialog title={`${label}: ${user.name}`} submit={label} onSubmit={submit} onClose={onClose}>
-      <p>{t.code(user.sso && action !== "share" ? "ssoEffect" : "effect", action)}</p>
-      {user.unshared && action !== "share" && <Note tone="suspended">{t("unsharedEffect")}</Note>}
+    <FormDialog
+      title={`${label}: ${user.name}`}
+      submit={label}
+      danger={action === "erase"}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <p>{t.code(user.sso && !reachesAllNodes ? "ssoEffect" : "effect", action)}</p>
+      {user.unshared && !reachesAllNodes && <Note tone="suspended">{t("unsharedEffect")}</Note>}
       {action === "roles" && <RolesField value={roles} onChange={setRoles} />}
       {action === "password" && password.fields}
     </FormDialog>

@@ -27,6 +27,7 @@ import { Day, Hash, Member, useMembers, Verdict } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
 import { Table } from "../../ui/tables";
 import css from "./audit.module.css";
+import { DecisionMentions } from "./DecisionMentions";
 import { LedgerMentions } from "./LedgerMentions";
 import {
   accessRequestRows,
@@ -221,7 +222,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
   if (nodesWithDrafts.length > 0)
     caveats.push(t("draftsElsewhere", { nodes: format.list(nodesWithDrafts.map(String)) }));
   const isComplete = damaged === 0 && incomplete.length === 0 && caveats.length === 0;
-  const hasOtherMatches = result.mappings.length + result.lookouts.length > 0;
+  const hasOtherMatches = [result.mappings, result.lookouts, result.watchLists, result.grounds].flat().length > 0;
   const counts = { count: mentions.length, records: new Set(mentions.map(recordKeyOf)).size };
   const searchTerms = [person.text, person.identifier].flatMap((it) => it ?? []);
   return (
@@ -242,6 +243,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
         </Note>
       )}
       <LookoutNote title={t("lookouts")} lookouts={result.lookouts} />
+      <DecisionMentions result={result} onErased={onErased} />
       {damaged > 0 && <Note tone="ended">{t("damaged", { count: damaged })}</Note>}
       {caveats.map((text) => (
         <Note key={text} tone="suspended">

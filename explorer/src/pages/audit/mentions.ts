@@ -20,6 +20,9 @@ export interface SearchResult extends CachedResult {
   mappings: Schemas["MentioningMapping"][];
   /** The lookouts on the firm, and those whose reason mentions the person. They are not exported. */
   lookouts: Schemas["Lookout"][];
+  /** The watch lists that have the firm, and the grounds that mention the person. They are not exported. */
+  watchLists: Schemas["MentioningWatchList"][];
+  grounds: Schemas["MentioningGrounds"][];
   ledger: Schemas["LedgerMention"][];
   /** The column headings of the table that is exported for the person. */
   columns: string[];
@@ -54,6 +57,8 @@ export async function findMentions(
     added: [],
     mappings: [],
     lookouts: [],
+    watchLists: [],
+    grounds: [],
     ledger: [],
     columns: [],
     damaged: 0,
@@ -66,6 +71,8 @@ export async function findMentions(
     const page = await ok(api.POST("/v1/mentions", { body, signal }));
     result.mappings.push(...(page.mappings ?? []));
     result.lookouts.push(...(page.lookouts ?? []));
+    result.watchLists.push(...(page.watch_lists ?? []));
+    result.grounds.push(...(page.grounds ?? []));
     result.ledger.push(...(page.ledger ?? []));
     result.columns = page.columns ?? [];
     result.damaged += page.damaged;

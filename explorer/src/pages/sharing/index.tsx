@@ -1,6 +1,7 @@
 import type { ReactElement } from "react";
 import { Route, Switch } from "wouter";
 import { useSession } from "../../api/session";
+import { RETENTION_PATH } from "../../shared/retention";
 import { useText } from "../../text";
 import { LinkButton } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
@@ -9,6 +10,7 @@ import { Agreements } from "./Agreements";
 import { Deliveries } from "./Deliveries";
 import { Matrix } from "./Matrix";
 import { Propose } from "./Propose";
+import { Retention } from "./retention/Retention";
 
 export default function Sharing(): ReactElement {
   return (
@@ -28,6 +30,11 @@ export default function Sharing(): ReactElement {
           <Deliveries />
         </Overview>
       </Route>
+      <Route path={RETENTION_PATH}>
+        <Overview>
+          <Retention />
+        </Overview>
+      </Route>
       <Route path="/sharing/propose" component={Propose} />
       <Route path="/sharing/agreements/:id">{({ id }) => <Agreement id={id} />}</Route>
       <Route component={NotFound} />
@@ -37,6 +44,7 @@ export default function Sharing(): ReactElement {
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
   const t = useText("sharing");
+  const retentionText = useText("retention");
   const { hasAnyRole } = useSession();
   const proposeButton = (
     <LinkButton kind="primary" href="/sharing/propose">
@@ -50,6 +58,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
           ["/sharing", t("matrix")],
           ["/sharing/agreements", t("agreements")],
           ["/sharing/deliveries", t("deliveries")],
+          [RETENTION_PATH, retentionText("title")],
         ]}
       />
       {children}

@@ -7,6 +7,7 @@ import { AGREEMENTS } from "../../shared/agreements";
 import { ARRANGEMENTS, nextStep } from "../../shared/arrangements";
 import { Approvals } from "../../shared/AuthorizationApprovals";
 import { needsBallot, PENDING, proposalPath, useSummary } from "../../shared/governance";
+import { ComingExpiries, RETENTION_PATH, usePeriods } from "../../shared/retention";
 import { countNotices, type Notices } from "../../shared/watching";
 import { useFormat, useText } from "../../text";
 import { ErrorNote, Loading } from "../../ui/feedback";
@@ -62,6 +63,8 @@ export function Awaiting({ notices, children }: { notices?: Notices; children: R
   });
   const keys = useQuery({ ...EXPIRING_KEYS, enabled: hasAnyRole("admin") });
   const governanceProposals = useQuery({ ...PENDING, enabled: hasAnyRole("admin") });
+  const periods = usePeriods();
+  const retentionText = useText("retention", "sharing");
   const summarize = useSummary();
 
   const partnerNames = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
@@ -104,6 +107,18 @@ export function Awaiting({ notices, children }: { notices?: Notices; children: R
       });
       return { id: `agreement-${id}`, text, target: `/sharing/agreements/${encodeURIComponent(id)}` };
     }),
+    ...((isSupervisor && periods.data) || []).flatMap(({ member: owner, type, proposed }) => {
+      if (owner !== member || !proposed || proposed.proposed_by === account.pseudonym) return [];
+      const text = retentionText("proposed", { type: retentionText.code("type", type), months: proposed.months });
+      return { id: `retention-${type}`, text, target: RETENTION_PATH };
+    }),
+    ...((isSupervisor && periods.data) || [])
+      .filter((it) => it.postponed)
+      .map(({ type }) => ({
+        id: `postponed-${type}`,
+        text: retentionText("postponed", { type: retentionText.code("type", type) }),
+        target: RETENTION_PATH,
+      })),
     ...((hasAnyRole("admin") && governanceProposals.data) || [])
       .filter((it) => needsBallot(it, member))
       .map(({ id, changes, expires_ms }) => ({
@@ -139,7 +154,16 @@ export function Awaiting({ notices, children }: { notices?: Notices; children: R
   const hasNotices = !notices || countNotices(notices) > 0;
   const otherNodes = recordProposals.data?.otherNodes ?? [];
   const showsVerdict = count > 0 || (!hasNotices && otherNodes.length === 0);
-  const allQueries = [aeoProposals, arrangements, agreements, recordProposals, models, keys, governanceProposals];
+  const allQueries = [
+    aeoProposals,
+    arrangements,
+    agreements,
+    recordProposals,
+    models,
+    keys,
+    governanceProposals,
+    periods,
+  ];
   const error = allQueries.find((it) => it.error)?.error;
   const isLoading = allQueries.some((it) => it.isLoading);
   function summary(): ReactNode {
@@ -157,6 +181,7 @@ export function Awaiting({ notices, children }: { notices?: Notices; children: R
   return (
     <>
       {summary()}
+      <ComingExpiries periods={periods.data ?? []} hasLink />
       {children}
       {Boolean(aeoProposals.data?.length) && (
         <Section title={t("approvals")}>

@@ -27,6 +27,10 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
         // Iterate over the ledger instead of the vault. This detects missing records, and damage
         // elsewhere in the vault cannot hide a current record.
         ledger.each_record(member, |record_type, newest| {
+            let record = RecordRef { owner: member.clone(), record_type, id: newest.id };
+            if !is_erased(&newest) && ledger.has_expired(&record)? {
+                return output.list_without_document(record_type, &newest, Status::Expired);
+            }
             export_current(vault, record_type, &newest, &mut output)
         })?;
     }
@@ -43,7 +47,7 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
     let mut warnings = channel.warnings.clone();
     if ledger.is_none() {
         warnings.push(
-            "without a ledger, unverified/ may contain records that were withdrawn, erased or corrected, or that never reached \
+            "without a ledger, unverified/ may contain records that were withdrawn, erased or corrected, have expired, or never reached \
              the ledger: review them before you file them"
                 .into(),
         );
@@ -141,7 +145,10 @@ fn export_other_documents(
             // never exported.
             let is_exported_or_erased =
                 |(_, state): &(_, CopyState)| state.is_usable() || !state.is_readable();
-            if is_erased(&newest) || ledger_version.as_ref().is_some_and(is_exported_or_erased) {
+            if is_erased(&newest)
+                || ledger.has_expired(&record)?
+                || ledger_version.as_ref().is_some_and(is_exported_or_erased)
+            {
                 continue;
             }
             version = ledger_version.map(|(version, _)| Version { withdrawn, ..version });

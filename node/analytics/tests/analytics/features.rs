@@ -152,7 +152,12 @@ fn health_warns_of_lost_records_and_of_new_members() {
     let manifest = cbor::encode(&Manifest { seed: [0; 32], records: POOLED.records() });
     let all = inputs(&DOCUMENTS);
     let trained_on = TrainingRecords::read(&manifest).unwrap();
-    let health = |history: &History| trained_on.health(history, &trained_on.count_missing(history));
+    let health_after_expiry = |history: &History, expired: usize| {
+        let expired = POOLED.records().into_iter().take(expired);
+        let expired = expired.map(|it| precinto_analytics::Fingerprint::from_record(&it)).collect();
+        trained_on.health(history, &trained_on.count_missing(history, &expired))
+    };
+    let health = |history: &History| health_after_expiry(history, 0);
     let without = |lost: usize| {
         let mut history = history_of(&all);
         let records = POOLED.records().into_iter().take(lost);
@@ -164,6 +169,11 @@ fn health_warns_of_lost_records_and_of_new_members() {
     let many = health(&without(300));
     assert!(many.warnings[0].message.contains("(300 of br-rfb)"), "{many:?}");
     assert_eq!(codes(many.warnings), ["uncovered-data"]);
+    for (expired, warning) in [(50, "uncovered-data"), (300, "expired-data")] {
+        let health = health_after_expiry(&without(350), expired);
+        assert_eq!([health.uncovered, health.expired], [350 - expired as u64, expired as u64]);
+        assert_eq!(codes(health.warnings), [warning]);
+    }
 
     let mut joined = without(0);
     let new = input("ar-arca", &result(0, 0, 0, false));

@@ -83,6 +83,11 @@ pub(crate) struct RecordAnswer {
     /// Present and true if the owner has lost the document, and no partner could return it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     lost: bool,
+    /// Present and true if a supervisor has put a hold on this member's record. The record then
+    /// neither expires, nor can it be erased.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    on_hold: bool,
     /// Terms of use of a partner's record; absent for this member's records.
     sharing: Option<Sharing>,
 }
@@ -254,6 +259,7 @@ impl TryFrom<StoredRecord> for RecordAnswer {
             replaces_held: stored.earlier_copy.as_ref().map(|it| it.version),
             reference: stored.earlier_copy.and_then(|it| it.reference),
             withheld: stored.withheld,
+            on_hold: stored.is_held,
             happened: None,
             subject: None,
             partial: stored.partial,

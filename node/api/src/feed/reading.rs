@@ -383,7 +383,8 @@ impl StateFeed {
                 let must_send = selected.is_some()
                     || is_retracted
                     || consumer_may_have_key
-                    || (page.lists_removed && absence == Some(Absence::Ended));
+                    || (page.lists_removed
+                        && matches!(absence, Some(Absence::Ended | Absence::Expired)));
                 let fits = !must_send
                     || page.try_add(|| {
                         sent_findings.extend(selected.as_ref().map(|(it, _)| it.finding.clone()));
@@ -393,6 +394,9 @@ impl StateFeed {
                         let item = match selected {
                             Some((linked, selected)) => {
                                 FeedItem::finding(&linked.finding, selected)
+                            }
+                            None if absence == Some(Absence::Expired) => {
+                                FeedItem::gone(FINDING, key.clone(), "expired")
                             }
                             None => FeedItem::gone(FINDING, key.clone(), "unrelated"),
                         };

@@ -67,7 +67,7 @@ pub(crate) struct PseudonymsAnswer {
 /// An account and its pseudonym.
 #[derive(Serialize, ToSchema)]
 struct PseudonymAnswer {
-    /// Name of the account.
+    /// Name of the account, or `(erased)`.
     name: String,
     /// Pseudonym under which the account acts in this channel.
     pseudonym: String,
@@ -86,17 +86,21 @@ pub(crate) async fn pseudonyms(
     caller: Caller,
 ) -> Json<PseudonymsAnswer> {
     let channel = state.node.channel();
-    let accounts = match OVERSIGHT_ROLES.iter().any(|role| caller.roles().contains(role)) {
-        true => state.accounts.list(),
-        false => vec![caller.account.clone()],
+    let (accounts, erased) = match OVERSIGHT_ROLES.iter().any(|role| caller.roles().contains(role))
+    {
+        true => (state.accounts.list(), state.accounts.erased_pseudonyms(&channel)),
+        false => (vec![caller.account.clone()], Vec::new()),
     };
+    let erased = erased
+        .into_iter()
+        .map(|it| PseudonymAnswer { name: "(erased)".into(), pseudonym: hex::encode(it) });
     let accounts = accounts.iter().flat_map(|account| {
         account.all_pseudonyms(&channel).into_iter().map(|pseudonym| PseudonymAnswer {
             name: account.name().to_owned(),
             pseudonym: hex::encode(pseudonym),
         })
     });
-    Json(PseudonymsAnswer { accounts: accounts.collect() })
+    Json(PseudonymsAnswer { accounts: accounts.chain(erased).collect() })
 }
 
 /// The identities of a member.

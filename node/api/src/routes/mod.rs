@@ -285,6 +285,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(records::filing::withdraw))
         .routes(routes!(records::erasing::replaced))
         .routes(routes!(records::erasing::copies))
+        .routes(routes!(records::retention::list, records::retention::change))
         .routes(routes!(records::approving::approve))
         .routes(routes!(records::confirm_annotations::agree))
         .routes(routes!(records::coverage::coverage))

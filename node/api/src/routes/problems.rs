@@ -12,6 +12,7 @@ use utoipa::ToSchema;
 use super::{
     differences,
     governance::{cautions::removal_commands, proposals::awaited_votes, upgrade::Upgrade},
+    records::retention::preview::Previewer,
 };
 use crate::{
     error::ApiError,
@@ -162,6 +163,9 @@ pub(super) fn detect_without_ledger(channel: &Shared) -> BTreeMap<Code, String> 
     if let Some(detail) = channel.feed.problem() {
         add(Code::FeedWaiting, true, detail);
     }
+    if let Some(detail) = channel.member.expirer.problem() {
+        add(Code::ExpiryPostponed, true, detail);
+    }
     if let Some(seal) = channel.governance.pending_seal() {
         add(
             Code::Seal,
@@ -205,6 +209,10 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
     };
     if let Some((detail, commands)) = unfinished_upgrade(app, app).await? {
         add(Code::UpgradeUnfinished, None, detail, commands);
+    }
+    let previewer = Previewer { app, channel: app, shows_cited: false };
+    for (detail, command) in previewer.approved_periods().await? {
+        add(Code::ExpiryComing, None, detail, vec![command]);
     }
     if app.governance.state().await?.recovery_pending {
         add(
@@ -256,6 +264,10 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
             channel_problems.remove(&Code::AuditUnavailable);
             if let Some((detail, commands)) = unfinished_upgrade(app, &channel).await? {
                 add(Code::UpgradeUnfinished, channel_name, detail, commands);
+            }
+            let previewer = Previewer { channel: &channel, ..previewer };
+            for (detail, command) in previewer.approved_periods().await? {
+                add(Code::ExpiryComing, channel_name, detail, vec![command]);
             }
             for (code, detail) in channel_problems {
                 add(

@@ -210,6 +210,7 @@ async fn log_in_person(
             }
             (*account.roles() != person.roles).then_some("roles")
         }
+        None if state.accounts.is_erased_identity(&person.identity) => return Err(disabled()),
         None if person.roles.is_empty() => None,
         None => {
             audit_entry.account = state.accounts.new_account_name(person);

@@ -17,7 +17,8 @@ const BUILT_IN: [(&str, &str); 11] = [
     ("aeo-details", "notarized corrected withdrawn"),
     (
         "agreements",
-        "proposed initialled signed suspended resumed left destroyed erasure-ordered replaced-destroyed copies-erased",
+        "proposed initialled signed suspended resumed left destroyed erasure-ordered replaced-destroyed copies-erased \
+         retention-changed records-expired hold-changed expired-destroyed",
     ),
     ("control-results", "notarized corrected withdrawn"),
     ("document-details", "notarized corrected withdrawn"),

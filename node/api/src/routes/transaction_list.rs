@@ -7,7 +7,7 @@ use precinto_member::names::Names;
 use precinto_ports::{TransactionFilter, TransactionOutline};
 use precinto_protocol::{
     aeo::{Mra, PendingAction, Transition},
-    agreements::{Agreement, erasure::erased_record},
+    agreements::{Agreement, erasure::erased_record, retention::Hold},
     cbor::decode,
     documents::{DocumentChange, Moved},
     governance::ProposalEvent,
@@ -157,6 +157,10 @@ impl TransactionSubject {
             ) => {
                 let erased = erased_record(&event.topic, bytes).ok()??.0;
                 record(erased.record_type, erased.owner, erased.id.to_string())
+            }
+            ("agreements", "hold-changed") => {
+                let held = decode::<Hold>(bytes).ok()?.record;
+                record(held.record_type, held.owner, held.id.to_string())
             }
             ("agreements", _) => basic_subject("agreement", decode::<Agreement>(bytes).ok()?.id),
             ("documents", "moved" | "movement-cancelled") => {

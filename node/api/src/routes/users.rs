@@ -11,13 +11,13 @@ use precinto_ports::codes;
 use precinto_protocol::identity::Role;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 use zeroize::Zeroizing;
 
 use crate::{
     access::{auth::Caller, read_audit::new_action},
     error::ApiError,
-    http::extract::{ApiJson, ApiPath},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     state::AppState,
 };
 
@@ -32,7 +32,7 @@ pub(crate) struct UsersAnswer {
 }
 
 /// An account of this node.
-#[derive(Serialize, ToSchema)]
+#[derive(Default, Serialize, ToSchema)]
 pub(crate) struct UserAnswer {
     /// Name of the account, unique at this node.
     name: String,
@@ -40,6 +40,10 @@ pub(crate) struct UserAnswer {
     roles: Vec<String>,
     /// Whether the account is disabled. A disabled account cannot be used.
     disabled: bool,
+    /// Present and true in the response to the account's erasure.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    erased: bool,
     /// Whether the account can log in with a password.
     has_password: bool,
     /// Whether the account uses single sign-on. Its roles then come from the identity provider's
@@ -100,6 +104,7 @@ impl UserAnswer {
             name: account.name().to_owned(),
             roles: role_list(account.roles()),
             disabled: account.is_disabled(),
+            erased: false,
             has_password: account.has_password(),
             sso: account.uses_sso(),
             tokens: account.tokens().iter().map(TokenAnswer::from).collect(),
@@ -268,21 +273,63 @@ pub(crate) async fn set_roles(
     answer(&state, &name).await
 }
 
+/// Options for disabling an account.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct DisableParams {
+    /// `true`: also erase the account's name, credentials and watch lists, at all of the member's
+    /// nodes and in all channels. This is permanent, and the name cannot be used again. The audit
+    /// trail keeps the name. So do the lookouts, spellings, mappings and handled results that the
+    /// account saved, while they last.
+    #[serde(default)]
+    erase: bool,
+}
+
 /// Disables an account and ends its sessions.
 ///
 /// Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/users/{name}/disable", operation_id = "disable_user", tag = "users",
-    params(("name" = String, Path, description = "Name of the account")),
+    params(("name" = String, Path, description = "Name of the account"), DisableParams),
     responses((status = 200, description = "The account", body = UserAnswer)),
 )]
 pub(crate) async fn disable(
     State(state): State<AppState>,
     caller: Caller,
     ApiPath(name): ApiPath<String>,
+    ApiQuery(params): ApiQuery<DisableParams>,
     parts: Parts,
 ) -> Answer {
-    set_disabled(&state, &caller, &parts, &name, true).await
+    match params.erase {
+        true => erase(&state, &caller, &parts, name).await,
+        false => set_disabled(&state, &caller, &parts, &name, true).await,
+    }
+}
+
+async fn erase(state: &AppState, caller: &Caller, parts: &Parts, name: String) -> Answer {
+    caller.require(Role::Admin)?;
+    state.account_siblings().check_release("would keep the account's watch lists")?;
+    let additional = state.additional_channels().into_iter().filter_map(|(_, channel)| channel);
+    let channels = Vec::from_iter(state.channel_registry.main().into_iter().chain(additional));
+    // The audit trail becomes the only link from the account's past actions to its name.
+    let account = state.accounts.get(&name).ok();
+    let pseudonyms = account.iter().flat_map(|account| {
+        channels.iter().flat_map(|it| account.all_pseudonyms(&it.node.channel())).map(hex::encode)
+    });
+    let audit_params =
+        json!({ "user": name, "erase": true, "pseudonyms": Vec::from_iter(pseudonyms) });
+    run_audited(state, parts, caller, audit_params, state.accounts.erase(&name)).await?;
+    for channel in &channels {
+        state.accounts.erase_watch_lists(channel.siblings.store())?;
+    }
+    let unconfirmed_nodes = state.account_siblings().await_confirmation().await;
+    Ok(Json(UserAnswer {
+        name,
+        disabled: true,
+        erased: true,
+        unconfirmed_nodes,
+        ..UserAnswer::default()
+    }))
 }
 
 /// Enables a disabled account.

@@ -15,11 +15,13 @@ use precinto_ports::{
     Scores, StoredRecord, Submission,
 };
 use precinto_protocol::{
-    agreements::{CopyState, EraseCopies, Purpose, RecordRef, reading::Content},
+    agreements::{
+        CopyState, EraseCopies, Purpose, RecordRef, reading::Content, retention::Retention,
+    },
     commitment::{self, Disclosure, Secret},
     hash::{Hash, sha256},
     outcome::Event,
-    records::{RecordId, Version, WithdrawalReason},
+    records::{Month, RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
     tables::TableVersion,
     transaction::TransactionId,
@@ -108,6 +110,7 @@ impl FakeRecords {
             withheld: Vec::new(),
             earlier_copy: None,
             lost: false,
+            is_held: false,
             sharing: None,
         };
         records.push((record, kept));
@@ -226,6 +229,41 @@ impl RecordsPort for FakeRecords {
 
     fn erase_copies_call(&self, _: EraseCopies) -> PortFuture<'_, precinto_ports::OfficerCall> {
         Box::pin(async { Err(NodeError::new("unknown-record", "no partner has a record")) })
+    }
+
+    fn own_retention(&self, record_type: RecordType) -> PortFuture<'_, Retention> {
+        Box::pin(async move { Ok(Retention::new("uy-dna".into(), record_type)) })
+    }
+
+    fn retention_states(&self) -> PortFuture<'_, Vec<precinto_ports::RetentionState>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    fn record_ages(&self, _: RecordType) -> PortFuture<'_, Arc<precinto_ports::RecordAges>> {
+        Box::pin(async { Ok(Arc::default()) })
+    }
+
+    fn retention_call(
+        &self,
+        _: precinto_ports::RetentionChange,
+    ) -> PortFuture<'_, precinto_ports::OfficerCall> {
+        Box::pin(async { Err(NodeError::new("unknown-record", "no record can be held")) })
+    }
+
+    fn due_cutoffs(&self) -> PortFuture<'_, Vec<(RecordType, Month)>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    fn expiring_results(&self, _: Month, _: Vec<RecordId>) -> PortFuture<'_, Vec<RecordId>> {
+        unreachable!("no cutoff is due")
+    }
+
+    fn raise_cutoff(&self, _: RecordType, _: Month) -> PortFuture<'_, ()> {
+        unreachable!("no cutoff is due")
+    }
+
+    fn has_expired(&self, _: RecordType, _: String) -> PortFuture<'_, bool> {
+        Box::pin(async { Ok(false) })
     }
 
     fn mentions(

@@ -38,6 +38,7 @@ pub(crate) const ADMIN: &str = "token-of-the-admin";
 
 pub(crate) struct Api {
     pub(crate) siblings: Siblings,
+    pub(crate) accounts: Accounts,
     pub(crate) node: Arc<FakeNode>,
     pub(crate) records: Arc<FakeRecords>,
     pub(crate) governance: Arc<FakeGovernance>,
@@ -158,7 +159,7 @@ fn start(id: u64, node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Opti
         search: records.clone(),
         library: records.clone(),
         governance: governance.clone(),
-        accounts,
+        accounts: accounts.clone(),
         sso,
         trail,
         channels: channels.subscribe(),
@@ -169,7 +170,17 @@ fn start(id: u64, node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Opti
         metrics_open_on_loopback: open,
         tlog_open: open,
     });
-    Api { siblings, node, records, governance, router, channels, directory, writer: Some(writer) }
+    Api {
+        siblings,
+        accounts,
+        node,
+        records,
+        governance,
+        router,
+        channels,
+        directory,
+        writer: Some(writer),
+    }
 }
 
 impl Api {

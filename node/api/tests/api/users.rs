@@ -1,6 +1,7 @@
 //! Accounts, managed by admins.
 
 use axum::http::{Method, StatusCode};
+use precinto_member::store::{Profile, StoreError};
 use serde_json::{Value, json};
 
 use crate::{
@@ -182,4 +183,46 @@ async fn a_password_works_at_the_sibling_until_the_account_is_disabled() {
             .await
             .problem(401, "unauthorized");
     }
+}
+
+#[tokio::test]
+async fn an_erased_account_leaves_every_node_and_only_the_audit_trail_keeps_its_name() {
+    let first = api();
+    let second = sibling_of(&first);
+    let form = json!({ "name": "eva.vrunkel", "roles": ["officer"], "password": PASSWORD });
+    post(&first, "/v1/users", Some(form.clone())).await.json();
+    let watch_list = format!("watch-{}", hex::encode("eva.vrunkel"));
+    let watched = format!("operator/{}", "ab".repeat(32));
+    let store = first.siblings.store();
+    store.change(&watch_list, |it| Ok::<_, StoreError>(it.insert(watched, Value::Null))).unwrap();
+    synchronize(&first, &second);
+    let erase = async || post(&first, "/v1/users/eva.vrunkel/disable?erase=true", None).await;
+    erase().await.problem(409, "sibling-outdated");
+    second.siblings.publish(&Profile::default()).unwrap();
+    synchronize(&first, &second);
+    post(&first, "/v1/users/admin/disable?erase=true", None).await.problem(400, "invalid-field");
+
+    let stored_text = |api: &Api| {
+        let files = std::fs::read_dir(api.directory.path().join("saved/member")).unwrap();
+        let read = |path| format!("{path:?} {}", std::fs::read_to_string(&path).unwrap());
+        String::from_iter(files.map(|it| read(it.unwrap().path())))
+    };
+    let traces =
+        ["eva.vrunkel".into(), hex::encode("eva.vrunkel"), "ab".repeat(32), "$argon2".into()];
+    let found = |api: &Api| traces.each_ref().map(|it: &String| stored_text(api).contains(it));
+    assert_eq!([&first, &second].map(found), [[true; 4]; 2]);
+    assert_eq!(erase().await.json()["erased"], true);
+    // The sibling changes the account before it learns of the erasure.
+    put(&second, "/v1/users/eva.vrunkel/roles", json!({ "roles": ["auditor"] })).await.json();
+    synchronize(&first, &second);
+    for api in [&first, &second] {
+        // A node's task does this in each round of synchronization.
+        api.accounts.erase_watch_lists(api.siblings.store()).unwrap();
+        assert_eq!(found(api), [false; 4], "{}", stored_text(api));
+        log_in_from(api, 1, "eva.vrunkel", PASSWORD).await.problem(401, "wrong-password");
+        post(api, "/v1/users", Some(form.clone())).await.problem(400, "invalid-field");
+    }
+    assert_eq!(erase().await.json()["erased"], true, "a repetition succeeds");
+    let trail = first.call(Method::GET, AUDITOR, "/v1/audit/reads", None).await.json();
+    assert!(trail.to_string().contains("eva.vrunkel"), "{trail}");
 }

@@ -164,7 +164,7 @@ pub async fn run(command: AgreementCommand, target: &Target, json: bool) -> anyh
 }
 
 /// Returns the query parameters that wait for a transaction's outcome.
-fn wait_parameters() -> Vec<(&'static str, String)> {
+pub(super) fn wait_parameters() -> Vec<(&'static str, String)> {
     vec![("wait", "committed".into()), ("timeout_ms", TRANSACTION_TIMEOUT.as_millis().to_string())]
 }
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
-use precinto_client::{Request, types::User};
+use precinto_client::{Client, Request, types::User};
 use precinto_protocol::{aeo::Date, identity::Role};
 use precinto_server::keyfile;
 use precinto_wire::additions;
@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::login::{read_new_password, read_password};
 use crate::{
+    exit::Failure,
     input,
     output::{
         self, Table,
@@ -56,6 +57,10 @@ pub enum UserCommand {
     Disable {
         /// Name of the account
         name: String,
+        /// Also erase the account, its credentials and its watch lists permanently. The audit trail
+        /// keeps the name, which cannot be used again
+        #[arg(long)]
+        erase: bool,
     },
     /// Enable a disabled account
     Enable {
@@ -173,7 +178,10 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
         UserCommand::SetRoles { name, roles } => {
             client.set_user_roles(&name, &roles).keep_json().await?
         }
-        UserCommand::Disable { name } => client.set_user_disabled(&name, true).keep_json().await?,
+        UserCommand::Disable { name, erase: true } => return erase(&client, &name, json).await,
+        UserCommand::Disable { name, .. } => {
+            client.set_user_disabled(&name, true).keep_json().await?
+        }
         UserCommand::Enable { name } => client.set_user_disabled(&name, false).keep_json().await?,
         UserCommand::Passwd { name: Some(name), from: password_input } => {
             let password =
@@ -287,6 +295,24 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
     let mut users = Received::empty_list();
     users.push(user);
     print_users(&users, json)
+}
+
+async fn erase(client: &Client, name: &str, json: bool) -> anyhow::Result<()> {
+    let path = ["v1", "users", name, "disable"];
+    let user: Value = client.call(Request::Post(&()), &path, &[("erase", true)]).await?;
+    // An earlier release ignores the parameter.
+    let message = format!("account {name} is disabled, but this node is too old to erase it");
+    anyhow::ensure!(
+        user["erased"] == true,
+        Failure::failed("node-outdated", message, "upgrade the node")
+    );
+    let text = format_args!("Erased the account {name}, with its credentials and its watch lists");
+    output::result(json, &user, text);
+    output::notice(format_args!(
+        "note: the audit trail and earlier backups keep the name. So do the lookouts, spellings, mappings and \
+         handled results that the account saved, while they last"
+    ));
+    Ok(())
 }
 
 fn warn_of_unshared_account(name: &str, consequence: &str) {

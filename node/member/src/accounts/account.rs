@@ -293,7 +293,7 @@ impl fmt::Debug for Account {
     }
 }
 
-fn derive_pseudonym(seed: &Hash, channel: &Hash) -> [u8; 16] {
+pub(super) fn derive_pseudonym(seed: &Hash, channel: &Hash) -> [u8; 16] {
     let digest = tagged("precinto/pseudonym", &[&seed.as_bytes()[..], channel.as_bytes()]);
     std::array::from_fn(|index| digest.0[index])
 }

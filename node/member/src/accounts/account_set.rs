@@ -8,7 +8,7 @@ use std::{
 use precinto_protocol::hash::Hash;
 use serde::{Deserialize, Serialize};
 
-use super::{Account, AccountError, ApiToken, SsoIdentity};
+use super::{Account, AccountError, ApiToken, SsoIdentity, erasure::ErasedAccounts};
 
 /// Maximum number of accounts of a node: more than any customs administration needs.
 const MAX_ACCOUNTS: usize = 10_000;
@@ -32,6 +32,7 @@ pub(super) struct AccountSet {
     /// The account name for each token digest. An attacker cannot choose a digest, so the timing of
     /// a lookup reveals nothing.
     tokens: BTreeMap<Hash, String>,
+    pub(super) erased: ErasedAccounts,
 }
 
 impl AccountSet {
@@ -125,6 +126,12 @@ impl AccountSet {
     pub(super) fn add(&mut self, account: Account) -> Result<(), AccountError> {
         if self.accounts.contains_key(&account.name) {
             return Err(AccountError::Exists(account.name));
+        }
+        if self.erased.covers(&account) {
+            let name = account.name;
+            return Err(AccountError::Invalid(format!(
+                "account {name:?} was erased, and the audit trail still has its name: choose another name"
+            )));
         }
         if self.accounts.len() >= MAX_ACCOUNTS {
             return Err(AccountError::Invalid(format!(

@@ -29,8 +29,21 @@ impl LastUse {
         let previous_use_ms = self.times_ms.insert(account.to_owned(), now_ms);
         let is_first_in_interval = previous_use_ms
             .is_none_or(|used_ms| used_ms / WRITE_INTERVAL_MS != now_ms / WRITE_INTERVAL_MS);
+        if is_first_in_interval {
+            self.write();
+        }
+    }
+
+    /// Deletes the times of the erased accounts.
+    pub(super) fn forget(&mut self, is_erased: impl Fn(&str) -> bool) {
+        if self.times_ms.extract_if(.., |name, _| is_erased(name)).count() > 0 {
+            self.write();
+        }
+    }
+
+    fn write(&self) {
         // A failed write is only logged, because a node with a full disk still serves reads.
-        if is_first_in_interval && let Err(error) = json_file::write(&self.file, &self.times_ms) {
+        if let Err(error) = json_file::write(&self.file, &self.times_ms) {
             tracing::warn!(%error, "failed to store the accounts' last uses");
         }
     }

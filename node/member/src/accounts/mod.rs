@@ -3,8 +3,8 @@
 //!
 //! Each member manages its own accounts. A client authenticates with an API token, or with a
 //! session token that it gets by password or single sign-on. Both are bearer tokens of 256 random
-//! bits, and the node stores only their digests. A change takes effect once it is on disk. Accounts
-//! are disabled, never deleted, so that their past actions stay attributable.
+//! bits, and the node stores only their digests. A change takes effect once it is on disk. A
+//! disabled account stays, so that its past actions are attributable, until an admin erases it.
 //!
 //! A *shared* account is in the member store, and works at all nodes of the member. A *local*
 //! account is in this node's accounts file: it was created with the node (an *initial* account), or
@@ -14,6 +14,7 @@
 mod account;
 mod account_set;
 mod copy;
+mod erasure;
 mod last_use;
 mod password;
 mod reading;
@@ -42,6 +43,7 @@ pub(crate) use account::role_names;
 pub use account::{Account, ApiToken, token_digest};
 pub use account::{MAX_NAME_BYTES, Scope, random_bytes};
 use account_set::AccountSet;
+pub(crate) use erasure::MARKER_PREFIX;
 use last_use::LastUse;
 use password::Hasher;
 pub use reading::author_roles;
@@ -450,6 +452,7 @@ impl Shared {
         // Load the accounts even after a failure, because the member store may have changed.
         let after = Arc::new(storage.load());
         let before = std::mem::replace(&mut *self.account_set.write(), after.clone());
+        self.last_use.lock().forget(|name| after.erased.has_name(name));
         for old in before.iter() {
             let keeps_sessions = after.get(&old.name).is_some_and(|new| {
                 !new.disabled

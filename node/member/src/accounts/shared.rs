@@ -7,6 +7,7 @@
 //! | `disabled/<seed>` | Whether the account is disabled; absent if it never was |
 //! | `token/<seed>/<digest>` | An API token |
 //! | `revoked/<digest>` | The names of a revoked token and of its account |
+//! | `erased/<seed>` | The final marker of an [erased](super::erasure) account |
 //!
 //! The keys identify an account by its pseudonym seed, not by its name. If two admins create
 //! accounts of the same name at two nodes, one account wins. The two are not merged, so the winner
@@ -24,7 +25,9 @@ use precinto_protocol::identity::Role;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{Account, ApiToken, SsoIdentity, account_set::AccountSet, role_names};
+use super::{
+    Account, ApiToken, SsoIdentity, account_set::AccountSet, erasure::ErasedAccounts, role_names,
+};
 use crate::store::{Values, apply_difference, decode, with_prefix};
 
 /// The section of the member store.
@@ -136,6 +139,8 @@ pub(super) fn combine(local: &[Account], values: &Values) -> AccountSet {
     let seeds = values.keys().filter_map(|key| key.strip_prefix("account/"));
     let mut candidates = Vec::from_iter(seeds.filter_map(|seed| read(values, seed)));
     candidates.extend_from_slice(local);
+    let erased = ErasedAccounts::read(values);
+    candidates.retain(|it| !erased.covers(it));
     // Sort by precedence, highest first. The first valid account of each name wins.
     candidates.sort_by_key(|account| {
         let is_local = account.claim.is_none();
@@ -167,7 +172,9 @@ pub(super) fn combine(local: &[Account], values: &Values) -> AccountSet {
             winners.insert(account.name.clone(), account);
         }
     }
-    AccountSet::from_valid(winners.into_values())
+    let mut account_set = AccountSet::from_valid(winners.into_values());
+    account_set.erased = erased;
+    account_set
 }
 
 /// Describes received changes for the audit trail, without seeds or hashes. Each change is a key

@@ -58,8 +58,8 @@ impl Accounts {
     /// Returns the name for a person's new account. Names that differ only in case count as taken.
     pub fn new_account_name(&self, person: &Person) -> String {
         let account_set = self.0.account_set();
-        let is_taken =
-            account_set.iter().any(|account| account.name.eq_ignore_ascii_case(&person.name));
+        let is_taken = account_set.erased.has_name(&person.name)
+            || account_set.iter().any(|account| account.name.eq_ignore_ascii_case(&person.name));
         if is_taken { person.fallback_name.clone() } else { person.name.clone() }
     }
 

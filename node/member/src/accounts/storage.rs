@@ -11,6 +11,7 @@ use zeroize::Zeroizing;
 use super::{
     Account, AccountError, OpenError,
     account_set::AccountSet,
+    erasure,
     shared::{self, Claim, SECTION},
 };
 use crate::{
@@ -45,6 +46,14 @@ impl Storage {
     /// Returns the accounts that are in force.
     pub(super) fn load(&self) -> AccountSet {
         shared::combine(&self.local, &self.store.read(SECTION))
+    }
+
+    /// Marks an account as erased. The next change deletes the account.
+    pub(super) fn mark_erased(&self, account: &Account) -> Result<(), AccountError> {
+        self.store.change(SECTION, |values| {
+            erasure::write_markers(values, account);
+            Ok(())
+        })
     }
 
     /// Applies a change, and stores its effects. A new account always becomes a shared account, and
@@ -86,6 +95,7 @@ impl Storage {
                     shared::write_replaced(values, account);
                 }
             }
+            after.erased.purge(values);
             Ok::<T, AccountError>(output)
         })?;
         let to_json = |accounts: &[Account]| AccountSet::from_valid(accounts.to_vec()).to_json();

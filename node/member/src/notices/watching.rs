@@ -109,6 +109,11 @@ impl WatchLists {
         WatchLists { store }
     }
 
+    /// Returns the names of the accounts that have a watch list, including the disabled ones.
+    pub fn accounts(&self) -> Vec<String> {
+        self.store.section_names().iter().filter_map(|it| account_of_section(it)).collect()
+    }
+
     /// Returns an account's watch list.
     pub fn read(&self, account: &str) -> Watch {
         Watch::from_values(&self.store.read(&section_name(account)))
@@ -148,4 +153,9 @@ impl WatchLists {
 
 fn section_name(account: &str) -> String {
     format!("{SECTION_PREFIX}{}", hex::encode(account))
+}
+
+/// Returns the account whose watch list a section of the member store is.
+pub(crate) fn account_of_section(section: &str) -> Option<String> {
+    String::from_utf8(hex::decode(section.strip_prefix(SECTION_PREFIX)?).ok()?).ok()
 }

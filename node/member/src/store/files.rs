@@ -188,6 +188,18 @@ impl MemberStore {
         self.merge(name, keys.iter().map(|key| Entry::new(key, None, time_ms)).collect())
     }
 
+    /// Removes a section with its file, and leaves no deletion markers. Each sibling must remove its
+    /// own copy.
+    pub(crate) fn remove_section(&self, name: &str) -> Result<(), StoreError> {
+        let _guard = self.0.write_lock.lock();
+        let path = self.0.directory.join(format!("{name}.json"));
+        if self.0.sections.read().contains_key(name) {
+            fs::remove_file(&path).map_err(|error| StoreError::new(&path, error))?;
+            self.0.sections.write().remove(name);
+        }
+        Ok(())
+    }
+
     /// Stores the entries that supersede this node's versions, and ignores the others.
     pub(super) fn merge(&self, name: &str, mut entries: Vec<Entry>) -> Result<(), StoreError> {
         let guard = self.0.write_lock.lock();

@@ -8,6 +8,7 @@ use std::{
     time::Duration,
 };
 
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::identity::NodeId;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -19,6 +20,9 @@ pub(super) const SECTION: &str = "nodes";
 /// A sibling counts as unreachable once this much time has passed since this node last had all of
 /// that sibling's changes.
 const UNREACHABLE_AFTER: Duration = Duration::from_secs(15);
+
+/// The data format of this release. Release 0.6 publishes none.
+const DATA_FORMAT: u32 = 6;
 
 /// Maximum number of accounts that a problem names for one node.
 const MAX_NAMED_ACCOUNTS: usize = 10;
@@ -55,6 +59,7 @@ impl Siblings {
         let unshared_accounts = self.accounts.as_ref().map(|it| it.unshared_names());
         let fields = [
             ("safeguards", json!(profile.safeguards)),
+            ("data-format", json!(DATA_FORMAT)),
             ("settings", json!(profile.settings)),
             ("proposals", json!(profile.proposals)),
             ("enforced-approval", json!(enforced_approval)),
@@ -101,6 +106,22 @@ impl Siblings {
     /// Whether a sibling ran release 0.5 or earlier when it was last reached.
     pub fn is_outdated(&self, node: NodeId) -> bool {
         self.field("outdated", node) == Some(true)
+    }
+
+    /// Fails unless every sibling is known to run release 0.7 or later. `consequence` completes the
+    /// error's message.
+    ///
+    /// # Errors
+    /// `sibling-outdated`.
+    pub fn check_release(&self, consequence: &str) -> Result<(), NodeError> {
+        let is_older = |node: &NodeId| {
+            self.is_outdated(*node) || self.field::<u32>("data-format", *node).is_none()
+        };
+        let Some(node) = self.active().into_iter().find(is_older) else { return Ok(()) };
+        let message = format!(
+            "node {node} of this member has not reported release 0.7 or later, and an earlier release {consequence}"
+        );
+        Err(NodeError::new(codes::SIBLING_OUTDATED, message))
     }
 
     /// Whether a node has ever published its profile, which no node of release 0.5 does.

@@ -158,6 +158,8 @@ fn is_acceptable(section: &Section, entry: &Entry) -> bool {
         && entry.time_ms < now_ms() + MAX_TIME_AHEAD_MS
 }
 
+/// Whether an entry concerns the revocation of a token, or the erasure of an account.
 fn is_revocation(section: &Section, entry: &Entry) -> bool {
-    section.key_of(entry).is_some_and(|key| key.starts_with(accounts::REVOCATION_PREFIX))
+    let prefixes = [accounts::REVOCATION_PREFIX, accounts::MARKER_PREFIX];
+    section.key_of(entry).is_some_and(|key| prefixes.iter().any(|it| key.starts_with(it)))
 }

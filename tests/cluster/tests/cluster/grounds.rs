@@ -14,7 +14,7 @@ use crate::{
 
 const BRAZIL: u64 = 2;
 const SUPERVISOR: &str = "--at br-rfb --account supervisor";
-const FIRM: &str = "804700101";
+pub(crate) const FIRM: &str = "804700101";
 const REFERENCE: &str = "IPL-2026/881";
 
 /// Returns the files below a directory that contain the reference.
@@ -97,6 +97,7 @@ pub(crate) async fn a_withholding_keeps_its_grounds_private(network: &Network) {
     eventually("the erasure of the refused grounds", PATIENCE, is_discarded).await;
 
     the_firms_request_lists_the_entries(network);
+    a_request_finds_grounds_and_watch_lists(network);
     printed(network, &format!("{SUPERVISOR} aeo erase-grounds UY-431"));
     assert_eq!(files_with_reference(&network.directory()), [""; 0]);
     let checked = cli(network, &words("--at br-rfb aeo check --entry UY-431"));
@@ -141,4 +142,16 @@ fn the_firms_request_lists_the_entries(network: &Network) {
         has(&text, &["private", REFERENCE]) && has(&text, &["authorization", "UY-431", "certify"]),
         "{text}"
     );
+}
+
+fn a_request_finds_grounds_and_watch_lists(network: &Network) {
+    let search = |terms: &[&str]| {
+        cli(network, &[&words(SUPERVISOR)[..], &["record", "mentions"], terms].concat())
+    };
+    let grounds = &search(&[REFERENCE])["grounds"][0];
+    assert_eq!([&grounds["number"], &grounds["reference"]], ["UY-431", REFERENCE]);
+    let watched = "duns 804700777";
+    cli(network, &["--at", "br-rfb", "aeo", "watch", "add", watched]);
+    let list = &search(&["--identifier", watched])["watch_lists"][0];
+    assert_eq!([&list["account"], &list["identifiers"][0]], ["officer", watched]);
 }

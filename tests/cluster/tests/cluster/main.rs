@@ -25,6 +25,7 @@ mod endorsement;
 mod evaluation;
 mod events;
 mod exchange;
+mod expiry;
 mod exporting;
 mod failover;
 mod feed;

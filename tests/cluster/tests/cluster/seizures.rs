@@ -102,6 +102,7 @@ async fn a_seizure_reaches_an_officer_is_answered_and_is_retracted() {
     a_photo_warns_whether_it_arrives_before_or_after_its_result(&network).await;
     crate::grounds::a_withholding_keeps_its_grounds_private(&network).await;
     an_agreement_on_drugs_adds_its_fields_to_a_general_one(&network).await;
+    crate::expiry::own_results_expire_everywhere(&network).await;
 }
 
 /// Returns the id of the seizure that is bound for Brazil.

@@ -210,7 +210,8 @@ pub(crate) struct ImportRowAnswer {
     #[schema(required = false)]
     pub(super) differences: Vec<ImportDifferenceAnswer>,
     /// For authorizations: `proposed` if the operator's name in this row already awaits approval,
-    /// or `not-stored` if the import cannot store the name. `change` then ends with the reason.
+    /// or `not-stored` if the import cannot store the name. `change` then ends with the reason. The
+    /// value is `expired` if the import skips the name because its retention period has ended.
     pub(super) name_status: Option<&'static str>,
     /// If `name_status` is `not-stored`: the reason.
     pub(super) name_refusal: Option<ImportProblemAnswer>,

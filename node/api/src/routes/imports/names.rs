@@ -106,6 +106,10 @@ impl<'a> Names<'a> {
                             Some(Change { field: "identifier", from: String::new(), to }),
                         )
                     }
+                    (_, Err(_)) if self.stays_expired(row, facts, answer).await? => {
+                        answer.name_status = Some("expired");
+                        continue;
+                    }
                     (_, Err(refusal)) => {
                         answer.refuse_name(refusal);
                         continue;
@@ -131,7 +135,15 @@ impl<'a> Names<'a> {
                         reason: "the operator's record is withdrawn".into(),
                         hint: "remove the name from the row",
                     }),
-                Ok(comparison) => {
+                Ok(comparison)
+                    if comparison.verdict == RecordVerdict::Expired && !renews(answer) =>
+                {
+                    answer.name_status = Some("expired");
+                }
+                Ok(mut comparison) => {
+                    if comparison.verdict == RecordVerdict::Expired {
+                        comparison.verdict = RecordVerdict::Correction;
+                    }
                     answer.comparison = Some(comparison.into());
                     answer.document = Some(document);
                     change.into_iter().for_each(|it| answer.add_difference(it));
@@ -143,6 +155,20 @@ impl<'a> Names<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Whether the details of a row's authorization have expired, and the row does not renew it.
+    async fn stays_expired(
+        &self,
+        row: &Row,
+        facts: &Facts,
+        answer: &ImportRowAnswer,
+    ) -> Result<bool, ApiError> {
+        let number = facts.with_resolved_number(row).number.clone();
+        Ok(self.general_refusal.is_none()
+            && !renews(answer)
+            && answer.standing != Some("valid")
+            && self.records_port.has_expired(AEO, number).await?)
     }
 
     /// Decides what to do with a row's company name. Also returns the newest version number of the
@@ -201,6 +227,11 @@ impl<'a> Names<'a> {
             search.after = page.next;
         }
     }
+}
+
+/// Whether a row grants or renews its authorization, which then needs its details again.
+fn renews(answer: &ImportRowAnswer) -> bool {
+    answer.verdict == Some("new") || matches!(answer.amendment, Some("renewal" | "extension"))
 }
 
 fn to_name_refusal(error: ApiError) -> NameRefusal {

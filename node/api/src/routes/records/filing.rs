@@ -185,7 +185,8 @@ impl FiledAnswer {
 ///
 /// The node stores the documents and writes their commitments to the ledger. A document with a
 /// known reference becomes a new version of that record. A document that repeats a replaced version
-/// is refused with `earlier-version`, unless `follows` specifies the newest version.
+/// is refused with `earlier-version`, unless `follows` specifies the newest version. A document
+/// whose retention period has ended is refused with `record-expired`.
 ///
 /// Filing is idempotent, so a request can be repeated. A document with the same content as the
 /// newest version changes nothing. If the same document is still pending, its original transaction

@@ -13,7 +13,7 @@ use precinto_wire::mentions::{MentionAnswer, MentionParams, MentionsAnswer};
 use serde_json::{json, value::RawValue};
 
 use super::{
-    ledger_mentions,
+    decision_mentions, ledger_mentions,
     search::{parse_parameter, read_identifiers},
     subject_access::{COLUMNS, Scope},
 };
@@ -116,7 +116,14 @@ pub(crate) async fn find(
     let (excluded_firms, firms): (Vec<_>, Vec<_>) =
         matching_firms.into_iter().partition(is_excluded);
     let query = query.with_firms(&firms, &excluded_firms, Arc::new(lookup_tag));
-    // Only the first page, whose cursor is zero, lists lookouts, mappings and ledger entries.
+    // Only the first page, whose cursor is zero, lists what is outside the vault.
+    let (watch_lists, grounds) = match cursor {
+        Hash::ZERO => (
+            decision_mentions::in_watch_lists(&state, &caller, &firms, &query).await?,
+            decision_mentions::in_grounds(&state, &caller, &query).await?,
+        ),
+        _ => Default::default(),
+    };
     let lookouts = match cursor {
         Hash::ZERO => state.member.lookouts.active(now_ms()).await?.mentioning(&query),
         _ => Vec::new(),
@@ -166,6 +173,8 @@ pub(crate) async fn find(
         mentions,
         mappings,
         lookouts,
+        watch_lists,
+        grounds,
         ledger,
         columns: COLUMNS.map(str::to_owned).into(),
         added: firms

@@ -1,5 +1,7 @@
 //! The caller's watch list.
 
+use std::collections::BTreeMap;
+
 use axum::{Json, extract::State};
 use precinto_member::notices::watching::{MAX_WATCHED_OPERATORS, Watch};
 use precinto_ports::codes;
@@ -147,8 +149,17 @@ fn note_id(tag: &Hash) -> RecordId {
 }
 
 async fn answer(state: &AppState, watch: Watch) -> Result<Json<WatchAnswer>, ApiError> {
+    let firms = read_firms(state, watch.firms).await?;
+    Ok(Json(WatchAnswer { operators: watch.operators.into_iter().collect(), firms }))
+}
+
+/// Decrypts the identifiers of [`Watch::firms`], and sorts the firms by them.
+pub(in crate::routes) async fn read_firms(
+    state: &AppState,
+    encrypted: BTreeMap<String, String>,
+) -> Result<Vec<WatchedFirm>, ApiError> {
     let mut firms = Vec::new();
-    for (operator, ciphertext) in watch.firms {
+    for (operator, ciphertext) in encrypted {
         let identifier = match (operator.parse(), hex::decode(ciphertext)) {
             (Ok(tag), Ok(ciphertext)) => {
                 state.records.decrypt_note(note_id(&tag), ciphertext).await?
@@ -158,5 +169,5 @@ async fn answer(state: &AppState, watch: Watch) -> Result<Json<WatchAnswer>, Api
         firms.push(WatchedFirm { operator, identifier });
     }
     firms.sort_by(|one, other| one.identifier.cmp(&other.identifier));
-    Ok(Json(WatchAnswer { operators: watch.operators.into_iter().collect(), firms }))
+    Ok(firms)
 }

@@ -249,7 +249,8 @@ pub(super) fn agreements(sources: &[Source]) -> impl Iterator<Item = (&str, &Opt
 /// Changes to a model's training records since it was trained.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
 pub(super) struct Changes {
-    /// Records that were withdrawn or erased, or that no agreement covers for training any more.
+    /// Records that were withdrawn, were erased or have expired, or that no agreement covers for
+    /// training any more.
     pub(super) unusable: u64,
     /// Records that have a newer version.
     pub(super) corrected: u64,
@@ -292,7 +293,7 @@ impl Changes {
     /// Returns the changes as a sentence.
     pub(super) fn describe(self) -> String {
         format!(
-            "Training records since then: {} withdrawn or no longer covered, {} corrected.",
+            "Training records since then: {} withdrawn, expired or no longer covered, {} corrected.",
             self.unusable, self.corrected
         )
     }

@@ -99,7 +99,7 @@ pub(super) fn print(run: &Federation) {
 pub(super) fn print_changes(own_changes: Option<Changes>, partners: &[String]) {
     if let Some(Changes { unusable, corrected }) = own_changes {
         output::line(format_args!(
-            "Own scans since then: {unusable} withdrawn, {corrected} corrected."
+            "Own scans since then: {unusable} withdrawn or expired, {corrected} corrected."
         ));
     }
     let partners = partners.join(", ");

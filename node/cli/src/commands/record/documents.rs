@@ -62,11 +62,11 @@ pub(super) fn state_suffix(record: &KeptRecord, extra_fields: &additions::Record
     let state = match extra_fields.state.as_deref() {
         Some("withdrawn") if withdrawn.is_none() => ", withdrawn later",
         Some("replaced") => ", replaced by a correction",
-        Some("expired") => ", past its retention period",
+        Some("expired") => ", expired",
         Some("erased") => ", erased",
         _ => "",
     };
-    withdrawn.unwrap_or_default() + state
+    withdrawn.unwrap_or_default() + state + if extra_fields.on_hold { ", on hold" } else { "" }
 }
 
 /// Prints a note if the owner withholds part of a record, or if no agreement covers the record any
@@ -91,7 +91,11 @@ pub(super) fn document_text<'a>(
     is_lost: bool,
 ) -> Result<&'a str, Failure> {
     record.record.as_ref().map(|document| document.get()).ok_or_else(|| {
-        if record.withdrawn.as_deref() == Some("rights") || matches!(extra_fields.state.as_deref(), Some("erased" | "expired")) {
+        let state = extra_fields.state.as_deref();
+        if state == Some("expired") {
+            return Failure::failed("no-document", format!("this version of record {} has expired", record.id), "its retention period has ended, and an erasure is final");
+        }
+        if record.withdrawn.as_deref() == Some("rights") || state == Some("erased") {
             return Failure::failed("no-document", format!("this version of record {} was erased", record.id), "an erasure is final");
         }
         if is_lost {

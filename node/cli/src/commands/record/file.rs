@@ -76,6 +76,8 @@ struct Report {
     pending: usize,
     /// Records that were already on the ledger with the same content.
     unchanged: usize,
+    /// Documents of a file with several that were skipped because their retention period has ended.
+    expired: usize,
     /// Records that await four-eyes approval.
     proposed: usize,
     /// Documents that are invalid or were refused.
@@ -379,6 +381,17 @@ pub(super) fn is_pending(filing: &Filing) -> bool {
     filing.outcome == "filed" && filing.transaction.as_ref().is_some_and(|it| it.height.is_none())
 }
 
+/// Whether the node refused a document because its retention period has ended.
+pub(super) fn is_expired(filing: &Filing) -> bool {
+    filing.error.as_ref().is_some_and(|it| it.code == "record-expired")
+}
+
+pub(super) fn print_expired(count: usize) {
+    if count > 0 {
+        output::line(format_args!("{count} expired and skipped: see precinto record retention"));
+    }
+}
+
 impl RefusedDocument {
     /// Returns the refusal in a filing result, or `None` if the document was accepted.
     fn from_filing(
@@ -393,6 +406,7 @@ impl Report {
     fn add(&mut self, place: Place, filing: Filing, is_only_document: bool) {
         match filing.outcome.as_str() {
             _ if is_pending(&filing) => return self.pending += 1,
+            _ if is_expired(&filing) && !is_only_document => self.expired += 1,
             "filed" => self.filed += 1,
             "unchanged" => self.unchanged += 1,
             "proposed" => self.proposed += 1,
@@ -420,6 +434,7 @@ impl Report {
                     self.seconds
                 )),
             }
+            print_expired(self.expired);
             if self.proposed > 0 {
                 output::line(format_args!(
                     "{} waiting for approval by a supervisor: see precinto record pending",

@@ -448,6 +448,9 @@ pub(super) fn print(record: &KeptRecord, extra_fields: &additions::Record) {
     }
     match &record.record {
         Some(document) => output::line(format_args!("\n{}", document.get())),
+        None if extra_fields.state.as_deref() == Some("expired") => {
+            output::line(format_args!("\nThe retention period of the document has ended."));
+        }
         None => output::line(format_args!("\nThis node does not have the document.")),
     }
     if let Some(version) = extra_fields.replaces_held {

@@ -12,7 +12,8 @@ use precinto_client::{
     types::{self, Mention},
 };
 use precinto_wire::mentions::{
-    AnswerPart, LedgerMention, MentionAnswer, MentionParams, MentioningMapping, MentionsAnswer,
+    AnswerPart, LedgerMention, MentionAnswer, MentionParams, MentioningGrounds, MentioningMapping,
+    MentioningWatchList, MentionsAnswer,
 };
 use serde_json::{Value, json};
 
@@ -86,6 +87,8 @@ impl Mentions {
         let mut added_identifiers = BTreeSet::<Vec<String>>::new();
         let mut mappings = Vec::<Received<MentioningMapping>>::new();
         let mut lookouts = Vec::new();
+        let mut watch_lists = Vec::new();
+        let mut grounds = Vec::new();
         let mut columns = Vec::<String>::new();
         let mut ledger_mentions = Vec::<Received<LedgerMention>>::new();
         let mut damaged_count = 0;
@@ -110,6 +113,8 @@ impl Mentions {
             added_identifiers.extend(page.added);
             mappings.extend(response.parts("mappings", |_| page.mappings));
             lookouts.extend(response.parts("lookouts", |_| page.lookouts));
+            watch_lists.extend(response.parts("watch_lists", |_| page.watch_lists));
+            grounds.extend(response.parts("grounds", |_| page.grounds));
             ledger_mentions.extend(response.parts("ledger", |_| page.ledger));
             if columns.is_empty() {
                 columns = page.columns;
@@ -173,6 +178,7 @@ impl Mentions {
             let mut result = json!({
                 "mentions": json_mentions, "ledger": ledger_mentions, "added": added_identifiers,
                 "mappings": mappings, "lookouts": lookouts, "damaged": damaged_count,
+                "watch_lists": watch_lists, "grounds": grounds,
             });
             if !incomplete_owners.is_empty() {
                 result["incomplete"] = json!(incomplete_owners);
@@ -196,6 +202,8 @@ impl Mentions {
                 let description = crate::commands::lookout::describe(lookout);
                 output::line(format_args!("The lookout {} matches too: {description}", lookout.id));
             }
+            watch_lists.iter().for_each(|it| print_watch_list(it));
+            grounds.iter().for_each(|it| print_grounds(it));
             print_added_identifiers(&added_identifiers);
         }
         let message = format!(
@@ -325,6 +333,36 @@ fn print_ledger(mentions: Vec<LedgerMention>) {
             "This node keeps grounds of your decisions on {number} outside the ledger. To erase them, run: precinto aeo erase-grounds {number} --issuer {issuer}"
         ));
     }
+}
+
+fn print_watch_list(MentioningWatchList { account, identifiers, .. }: &MentioningWatchList) {
+    let entry = match identifiers.is_empty() {
+        true => "the firm's lookup tag".into(),
+        false => identifiers.join(", "),
+    };
+    output::line(format_args!(
+        "The watch list of {account} stores {entry}. That person removes it with `precinto aeo watch remove`. \
+         After a departure, an admin runs: precinto user disable {account} --erase"
+    ));
+}
+
+fn print_grounds(grounds: &MentioningGrounds) {
+    let reference = json!(grounds.reference);
+    let authorization = grounds.number.as_ref().zip(grounds.issuer.as_ref());
+    let subject = authorization
+        .map_or(grounds.operator.clone(), |(number, issuer)| format!("{number} of {issuer}"));
+    let remedy = match authorization {
+        _ if !grounds.erasable => {
+            " Release 0.5 recorded them on the ledger, so they cannot be erased.".into()
+        }
+        Some((number, issuer)) => {
+            format!(" To erase them, run: precinto aeo erase-grounds {number} --issuer {issuer}")
+        }
+        None => String::new(),
+    };
+    output::line(format_args!(
+        "The grounds of your decision on {subject} match too: {reference}.{remedy}"
+    ));
 }
 
 fn print_added_identifiers(firms: &BTreeSet<Vec<String>>) {

@@ -14,6 +14,7 @@ mod holders;
 mod import;
 mod mentions;
 pub(super) mod outline;
+mod retention;
 mod table;
 mod uploads;
 
@@ -216,6 +217,9 @@ pub enum RecordCommand {
     /// Erase your member's copies of another member's records permanently. Needs the role
     /// `supervisor`
     EraseCopies(erase::EraseCopiesArgs),
+    /// Show or set how long your member keeps its own records, or hold a record for a court case.
+    /// Changes need the role `supervisor`
+    Retention(retention::Retention),
 }
 
 /// Runs a `record` subcommand.
@@ -371,5 +375,6 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
         RecordCommand::Mentions(mentions) => mentions.run(&client()?, json).await,
         RecordCommand::EraseReplaced(erase) => erase.run(&client()?, json).await,
         RecordCommand::EraseCopies(erase) => erase.run(&client()?, json).await,
+        RecordCommand::Retention(retention) => retention.run(&client()?, json).await,
     }
 }

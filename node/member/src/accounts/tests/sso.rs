@@ -44,6 +44,24 @@ async fn a_person_keeps_one_account_whose_roles_follow_the_provider() {
 }
 
 #[tokio::test]
+async fn an_erased_person_gets_no_new_account() {
+    let (directory, accounts) = create(&[]);
+    let ana = person("1", &[Officer]);
+    accounts.store_sso_account("ana", &ana).await.unwrap();
+    let session = accounts.log_in_sso(&ana.identity).unwrap();
+    let pseudonyms = Vec::from_iter(accounts.get("ana").unwrap().all_pseudonyms(&Hash::ZERO));
+    accounts.erase("ana").await.unwrap();
+    assert!(!accepts(&accounts, &session.token));
+    let accounts = open(&directory).unwrap();
+    assert!(accounts.store_sso_account("other", &ana).await.is_err());
+    assert!(accounts.list().is_empty());
+    let other = person("2", &[Officer]);
+    assert_eq!([&ana, &other].map(|it| accounts.is_erased_identity(&it.identity)), [true, false]);
+    assert_eq!(accounts.new_account_name(&other), "ana-2");
+    assert_eq!(accounts.erased_pseudonyms(&Hash::ZERO), pseudonyms);
+}
+
+#[tokio::test]
 async fn only_the_provider_manages_credentials_and_roles() {
     let (_directory, accounts) = create(&[]);
     accounts.store_sso_account("ana", &person("1", &[Officer])).await.unwrap();

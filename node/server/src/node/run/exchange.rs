@@ -56,6 +56,8 @@ impl Shared {
             acks_queued: watch::Sender::new(()),
             lost_files: parking_lot::Mutex::default(),
             replaced_versions: Default::default(),
+            undeclared: Default::default(),
+            sweeps: Default::default(),
             rejected_chunk_count: 0.into(),
             started_ms: wall_clock_ms(),
             id_key_store: IdStore::open(&vault, &config.vault_key, self.node.id)?,
@@ -89,6 +91,7 @@ impl Shared {
         owner::spawn_task("id keys", exchange.clone().share_id_keys());
         owner::spawn_task("uploads", exchange.clone().expire_uploads());
         owner::spawn_task("erasure declarations", exchange.clone().declare_erasures());
+        owner::spawn_task("expiry", exchange.clone().sweep_expired_records());
         owner::spawn_task("access reports", exchange.clone().exchange_access_reports());
         owner::spawn_task("inventory", exchange.clone().watch_vault());
         owner::spawn_task("indexing", exchange.clone().complete_index());

@@ -52,8 +52,8 @@ impl Shared {
         config: &NodeConfig,
         exchange: Arc<Exchange>,
     ) -> anyhow::Result<()> {
-        let accounts = replicated_accounts(&self.host);
-        MemberService { exchange, profile: config.profile(accounts.is_some())?, accounts }.start();
+        let profile = config.profile(replicated_accounts(&self.host).is_some())?;
+        MemberService { exchange, profile, accounts: self.host.accounts.clone() }.start();
         Ok(())
     }
 }

@@ -45,6 +45,9 @@ impl Tracker for Controls {
             true => self.rates.review(exchange, agreement_view, versions, &mut schedule)?,
             false => vec![None; versions.len()],
         };
+        if self.has_rates {
+            self.rates.record_expired(exchange, agreement_view, versions)?;
+        }
         schedule.extend(each_document(
             exchange,
             versions,

@@ -5,9 +5,10 @@
 //! To *reconsider* a record is to recompute its contribution to the value. This happens when the
 //! ledger has a new version of the record, when its document arrives, when its authorization
 //! changes, and at a time that the [`Tracker`] chooses. When an agreement changes, begins or ends,
-//! a pass covers the records whose [`terms`] have changed. A daily pass over all records runs in
-//! the background. The work is split into short steps, so that readers get their turn, and a node
-//! can stop while it reads a large vault.
+//! a pass covers the records whose [`terms`] have changed. After a cutoff, a pass covers the records
+//! of its owner and type. A daily pass over all records runs in the background. The work is split
+//! into short steps, so that readers get their turn, and a node can stop while it reads a large
+//! vault.
 
 mod passes;
 mod terms;
@@ -22,8 +23,8 @@ use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::{DAY_MS, Date},
     agreements::RecordRef,
-    identity::NodeId,
-    records::Version,
+    identity::{MemberId, NodeId},
+    records::{Month, RecordId, Version},
 };
 use precinto_records::{Facts, RecordType};
 use precinto_storage::{LedgerView, Position};
@@ -81,6 +82,12 @@ pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
     /// Returns the nodes on which the value depends. All records are reconsidered when they change.
     fn relevant_nodes(_: &Exchange) -> Vec<NodeId> {
         Vec::new()
+    }
+
+    /// Returns those of an owner's records in the value that may have expired at a cutoff. With
+    /// `None`, readers wait for a pass over all of the owner's records instead.
+    fn possibly_expired(&self, _owner: &str, _cutoff: Month) -> Option<Vec<RecordId>> {
+        None
     }
 
     /// Updates the value from the newest versions in `records`. No record occurs twice.
@@ -198,8 +205,9 @@ impl<T: Tracker> Live<T> {
         self.after_passes(Urgency::Additive).await
     }
 
-    /// Like `current`, but does not wait for the records of an agreement that has just begun. The
-    /// value has no record that the member may no longer use.
+    /// Like `current`, but does not wait for the records of an agreement that has just begun, nor
+    /// for the removal of those that have just expired at a cutoff. The value has no other record
+    /// that the member may no longer use.
     pub(in crate::node) async fn usable(&self) -> Result<Snapshot<T>, NodeError> {
         self.after_passes(Urgency::Required).await
     }
@@ -245,7 +253,9 @@ pub(in crate::node) struct Follower<T> {
     passes: Passes,
     /// The terms that the value has once the passes are finished; `None` before the first step.
     terms: Option<Terms>,
-    /// Whether the terms may have changed since they were read.
+    /// The newest cutoff of each owner and type that the value has once the passes are finished.
+    cutoffs: BTreeMap<(MemberId, RecordType), Month>,
+    /// Whether the terms or the cutoffs may have changed since they were read.
     are_terms_outdated: bool,
     /// The last result of [`Tracker::relevant_nodes`].
     nodes: Vec<NodeId>,
@@ -266,6 +276,7 @@ impl<T: Tracker> Follower<T> {
             delivery_changes: T::FOLLOWS_DELIVERIES.then(|| exchange.delivery_changes.subscribe()),
             passes: Passes::default(),
             terms: None,
+            cutoffs: BTreeMap::new(),
             are_terms_outdated: true,
             nodes: Vec::new(),
             last_pass_day: None,
@@ -354,8 +365,40 @@ impl<T: Tracker> Follower<T> {
             for (urgency, scope) in self.terms.iter().flat_map(|old| terms.passes_since(old)) {
                 self.passes.start(urgency, scope);
             }
+            self.plan_expiry(exchange, agreement_view)?;
             self.terms = Some(terms);
             self.are_terms_outdated = false;
+        }
+        Ok(())
+    }
+
+    /// Plans the removal of the records that new cutoffs cover.
+    fn plan_expiry(
+        &mut self,
+        exchange: &Exchange,
+        agreement_view: &AgreementView,
+    ) -> Result<(), NodeError> {
+        for retention in agreement_view.ledger.retentions()? {
+            let record_type = retention.record_type;
+            let owner = retention.owner;
+            let Some(cutoff) = retention.cutoff else { continue };
+            let previous = self.cutoffs.insert((owner.clone(), record_type), cutoff.month);
+            // Without terms, this is the first step, and the first pass applies every cutoff.
+            if previous == Some(cutoff.month)
+                || self.terms.is_none()
+                || !T::TYPES.contains(&record_type)
+            {
+                continue;
+            }
+            if let Some(ids) = self.tracker.possibly_expired(&owner, cutoff.month) {
+                let record = |id| RecordRef { owner: owner.clone(), record_type, id };
+                self.mark_due(ids.into_iter().map(record));
+                continue;
+            }
+            // A restored node must not use records that had expired before it started.
+            let is_old = cutoff.time_ms < exchange.started_ms;
+            let urgency = if is_old { Urgency::Required } else { Urgency::Additive };
+            self.passes.start(urgency, Scope { record_type, owner: Some(owner) });
         }
         Ok(())
     }
@@ -472,7 +515,7 @@ impl<T: Tracker> Follower<T> {
         };
         self.next_event = Position { height: changes.last.height, index: changes.last.index + 1 };
         self.mark_due(changes.records_to_recheck);
-        self.are_terms_outdated |= changes.agreements_changed;
+        self.are_terms_outdated |= changes.agreements_changed || changes.has_cutoff;
         let versions = changes.versions.iter();
         let versions =
             versions.filter(|it| !T::FOLLOWS_DELIVERIES || agreement_view.affects_deliveries(it));

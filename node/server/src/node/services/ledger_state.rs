@@ -1,12 +1,17 @@
 //! [`LedgerState`]: reads records and agreements from one consistent state of the ledger.
 
 mod erasures;
+mod expiry;
 mod grants;
 mod signed;
 
+pub(in crate::node) use expiry::last_month;
 pub(in crate::node) use grants::{is_for_recognition, is_limited_by_authorization};
 
-use std::{collections::BTreeMap, sync::OnceLock};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, OnceLock},
+};
 
 use minicbor::{Decode, Encode};
 use parking_lot::Mutex;
@@ -21,6 +26,7 @@ use precinto_protocol::{
         reading::PERIOD_MS,
     },
     cbor,
+    documents::{self, Document},
     governance::{Change, ProposalStatus, Subject},
     hash::Hash,
     identity::{MemberId, NodeId},
@@ -59,6 +65,8 @@ pub(in crate::node) struct LedgerState {
     last_authorization: Mutex<Option<Authorization>>,
     /// Whether any member has ordered the erasure of received copies, cached on first use.
     has_copy_orders: OnceLock<bool>,
+    /// The cutoffs of the owners and types that were looked up.
+    cutoffs: Mutex<Vec<Arc<expiry::Cutoffs>>>,
 }
 
 impl LedgerState {
@@ -75,6 +83,7 @@ impl LedgerState {
             arrangements: OnceLock::new(),
             last_authorization: Mutex::default(),
             has_copy_orders: OnceLock::new(),
+            cutoffs: Mutex::default(),
         })
     }
 
@@ -362,6 +371,15 @@ impl LedgerState {
         *cached =
             self.value(&key(contract, &[AUTHORIZATION, operator.as_bytes(), member, number]))?;
         Ok(cached.clone())
+    }
+
+    /// Returns the issued document with this digest.
+    pub(in crate::node) fn issued_document(
+        &self,
+        digest: &Hash,
+    ) -> Result<Option<Document>, NodeError> {
+        let Some(contract) = self.contract_id(documents::CONTRACT)? else { return Ok(None) };
+        self.value(&key(contract, &[documents::DOCUMENT, digest.as_bytes()]))
     }
 
     fn value<T: Encode<()> + for<'b> Decode<'b, ()>>(

@@ -44,8 +44,8 @@ pub(in crate::node) struct MemberService {
     pub(in crate::node) exchange: Arc<Exchange>,
     /// The parts of this node's profile that come from its configuration.
     pub(in crate::node) profile: Profile,
-    /// The accounts, in the channel `main` only.
-    pub(in crate::node) accounts: Option<Accounts>,
+    /// The node's accounts, which only the store of the channel `main` has.
+    pub(in crate::node) accounts: Accounts,
 }
 
 impl MemberService {
@@ -98,9 +98,10 @@ impl MemberService {
         let publish_result = if active.is_empty() { Ok(()) } else { self.publish_profile() };
         siblings.set_nodes(&active, retired, is_ready);
         siblings.remove_retired_profiles()?;
-        if let Some(accounts) = self.accounts.as_ref().filter(|_| is_ready && active.is_empty()) {
-            accounts.share_all()?;
+        if self.exchange.main.is_none() && is_ready && active.is_empty() {
+            self.accounts.share_all()?;
         }
+        self.accounts.erase_watch_lists(siblings.store())?;
         publish_result
     }
 

@@ -58,6 +58,13 @@ impl OfflineLedger {
         Ok(self.state.ledger.version(record)?.map(|it| it.map(drop)))
     }
 
+    /// Whether the owner's copy of a record has expired.
+    pub fn has_expired(&self, record: &RecordRef) -> anyhow::Result<bool> {
+        let ledger = &self.state.ledger;
+        let Some(newest) = ledger.version(record)? else { return Ok(false) };
+        Ok(ledger.has_expired(&record.owner, (record.record_type, &newest))?)
+    }
+
     /// Returns the version with which the document `commitment` was filed, and the state of the
     /// owner's copy. Returns `None` if the document was never notarized.
     pub fn version_with_commitment(

@@ -118,6 +118,8 @@ class ModelHealth:
     warnings: tuple[ModelWarning, ...] = ()
     since_training: ModelStanding | None = None
     """Whether the model still works; `None` from a node of an earlier release."""
+    expired: int = 0
+    """Number of the training results whose retention period has ended. They are not in `uncovered`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

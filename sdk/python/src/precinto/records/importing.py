@@ -100,7 +100,10 @@ def run_import(client: Client, asked: Namespace) -> int:
     )
     # `shown` passes the items through, and displays the progress.
     filings = list(shown("Filing", filing_stream, len(validation.valid_records)))
-    refused_count = validation.invalid_count + _show_refused(validation.valid_records, filings)
+    # The node refuses a row whose retention period has ended, and an import skips it.
+    pairs = zip(validation.valid_records, filings, strict=True)
+    live = [(record, it) for record, it in pairs if not (it.error and it.error.code == "record-expired")]
+    refused_count = validation.invalid_count + _show_refused([it for it, _ in live], [it for _, it in live])
     # Show each warning once, with the first row that has it, unless the validation has already shown it.
     comparisons = (it.comparison for it in validation.valid_records if it.comparison)
     shown_hints = {it.hint for comparison in comparisons for it in comparison.warnings}
@@ -115,6 +118,8 @@ def run_import(client: Client, asked: Namespace) -> int:
         f"{args.file}: {outcomes[Outcome.FILED]} filed, {outcomes[Outcome.UNCHANGED]} unchanged,"
         f" {refused_count} refused"
     )
+    if expired_count := len(filings) - len(live):
+        print(f"{args.file}: {expired_count} expired and skipped")
     if proposal_count := outcomes[Outcome.PROPOSED]:
         print(f"{args.file}: {proposal_count} waiting for approval by a supervisor")
     if pending_count := len(filings) - len(final_filings):

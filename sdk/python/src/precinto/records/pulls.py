@@ -292,12 +292,12 @@ def _unusable_cause(result: ControlResult, stored_result: _StoredResult | None) 
     """Returns the cell of the column `cause`; `None` for a usable result."""
     if result.withdrawn is WithdrawalReason.RIGHTS or result.state is CopyState.ERASED:
         return "erased"
+    if result.state is CopyState.EXPIRED:
+        return "expired"
     if result.withdrawn:
         return "withdrawn"
     if result.document is not None:
         return None
-    if result.state is CopyState.EXPIRED:
-        return "expired"
     if stored_result:
         return "not-matching" if stored_result.is_allowed else "uncovered"
     return "uncovered" if result.state is CopyState.UNCOVERED else "not-held"

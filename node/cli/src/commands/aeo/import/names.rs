@@ -36,6 +36,8 @@ pub struct Names {
     pub done: usize,
     /// Number of names that await four-eyes approval.
     pub proposed: usize,
+    /// Number of names that were skipped because their retention period has ended.
+    pub expired: usize,
     /// Number of names whose filing is not confirmed.
     pub unfinished: usize,
     /// Names that were not filed, by cause.
@@ -102,6 +104,7 @@ impl Names {
                 self.record_unfiled(row, &refusal.code, &refusal.detail, &refusal.hint)
             }
             (Some("proposed"), ..) => self.proposed += 1,
+            (Some("expired"), ..) => self.expired += 1,
             (Some(status), ..) => self.record_unfiled(
                 row,
                 status,

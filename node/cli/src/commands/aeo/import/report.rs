@@ -288,6 +288,12 @@ impl Report {
         output::line(format_args!(
             "{file}: names: {new} new, {to_amend} to amend, {unchanged} unchanged{filed}"
         ));
+        if names.expired > 0 {
+            let expired = names.expired;
+            output::line(format_args!(
+                "Names that were skipped because they have expired: {expired}; see `precinto record retention aeo`"
+            ));
+        }
         if names.proposed > 0 {
             let proposed = names.proposed;
             output::line(format_args!(

@@ -17,7 +17,7 @@ const MAX_LISTED: usize = 50;
 pub(super) struct Comparisons {
     /// Number of valid records for each verdict, such as `new`, `unchanged` or `correction`.
     verdicts: BTreeMap<String, usize>,
-    /// The first records that are neither new nor unchanged.
+    /// The first records that are neither new, unchanged nor expired.
     differences: Vec<Difference>,
     /// Maps each warning to the first line that caused it.
     warnings: BTreeMap<String, u64>,
@@ -42,7 +42,7 @@ impl Comparisons {
         }
         let places = self.places.entry(comparison.verdict.clone()).or_default();
         places.push(place);
-        let differs = !["new", "unchanged"].contains(&comparison.verdict.as_str());
+        let differs = !["new", "unchanged", "expired"].contains(&comparison.verdict.as_str());
         if differs && places.len() <= requested_limit.max(MAX_LISTED) {
             self.differences.push(Difference { place, comparison });
         }
@@ -91,8 +91,12 @@ impl Comparisons {
         if is_check && !self.verdicts.is_empty() {
             let [new, unchanged, corrections, earlier, withdrawn] =
                 ["new", "unchanged", "correction", "earlier", "withdrawn"].map(|it| self.count(it));
+            let expired = match self.count("expired") {
+                0 => String::new(),
+                count => format!(", {count} expired and skipped"),
+            };
             output::line(format_args!(
-                "{file}: {new} new, {unchanged} unchanged, {corrections} corrections, {earlier} earlier versions, {withdrawn} withdrawn"
+                "{file}: {new} new, {unchanged} unchanged, {corrections} corrections, {earlier} earlier versions, {withdrawn} withdrawn{expired}"
             ));
         }
     }

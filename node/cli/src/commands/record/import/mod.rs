@@ -51,7 +51,7 @@ writes: see docs/using/IMPORT.md.
 
 The node checks every row before it files any. A row whose reference is already on record with other values files a
 correction, unless it repeats an earlier version: such a row is refused, and the other rows are filed. Importing the same
-file again therefore changes nothing, even after a correction.
+file again therefore changes nothing, even after a correction. Rows whose retention period has ended are skipped.
 ";
 
 /// Arguments of `record import`.

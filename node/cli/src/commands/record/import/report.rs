@@ -33,6 +33,8 @@ pub(super) struct Report {
     /// Number of records in `filed` that are new versions of existing records.
     corrected: usize,
     unchanged: usize,
+    /// Records that were skipped because their retention period has ended.
+    expired: usize,
     /// Records that await four-eyes approval.
     proposed: usize,
     /// Records whose transactions were still not final when the wait timed out.
@@ -134,6 +136,7 @@ impl Report {
                 }
             }
             _ if crate::commands::record::file::is_pending(&filing) => self.pending += 1,
+            _ if crate::commands::record::file::is_expired(&filing) => self.expired += 1,
             "filed" => {
                 self.filed += 1;
                 self.corrected += usize::from(filing.version > Some(1));
@@ -202,6 +205,7 @@ impl Report {
         output::line(format_args!(
             "{file}: {filed} filed ({corrected} as corrections), {unchanged} unchanged, {refused} refused in {seconds:.1} s"
         ));
+        crate::commands::record::file::print_expired(self.expired);
         if self.proposed > 0 {
             let count = self.proposed;
             output::line(format_args!(

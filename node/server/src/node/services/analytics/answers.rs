@@ -55,9 +55,9 @@ pub(super) fn health(
     health: Health,
     (since_training, verdict_warnings): VerdictReport,
 ) -> ModelHealth {
-    let Health { records, uncovered, new_members, warnings } = health;
+    let Health { records, uncovered, expired, new_members, warnings } = health;
     let warnings = verdict_warnings.into_iter().chain(warnings).map(warning).collect();
-    ModelHealth { records, uncovered, new_members, warnings, since_training }
+    ModelHealth { records, uncovered, expired, new_members, warnings, since_training }
 }
 
 pub(super) fn warning(Warning { code, message }: Warning) -> ModelWarning {

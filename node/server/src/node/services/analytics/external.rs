@@ -6,6 +6,7 @@
 use precinto_analytics::{
     Health, TrainingRecords,
     card::Warning,
+    expiry_warning,
     external::{ExternalCard, OwnerRecordCount},
 };
 use precinto_ports::{NodeError, codes};
@@ -24,6 +25,9 @@ use crate::node::{
 };
 
 const NO_MANIFEST: &str = "the manifest is not uploaded, or is malformed";
+
+/// The cause for a record that has expired at a cutoff.
+const EXPIRED: &str = "has expired";
 
 /// A registered external model.
 pub(super) struct ExternalModel {
@@ -59,6 +63,8 @@ fn unusable_records(
         };
         Ok::<_, NodeError>(if ledger_commitment != Some(training_record.commitment) {
             Some("has no such version and commitment on the ledger")
+        } else if agreement_view.ledger.has_expired(&exchange.member, (record_type, &newest))? {
+            Some(EXPIRED)
         } else if newest.withdrawn.is_some() {
             Some("was withdrawn")
         } else {
@@ -136,7 +142,8 @@ pub(super) fn health(
     let Manifest { records, .. } =
         cbor::decode(manifest).map_err(|error| internal(&error.into()))?;
     let record_count = records.len() as u64;
-    let unusable = unusable_records(exchange, card, records)?;
+    let mut unusable = unusable_records(exchange, card, records)?;
+    let expired = unusable.extract_if(.., |(_, cause)| *cause == EXPIRED).count() as u64;
     let warning = unusable.first().map(|(first, cause)| {
         let message = format!(
             "{} of the model's {record_count} training records are withdrawn, erased or no longer covered by an agreement. The \
@@ -151,8 +158,9 @@ pub(super) fn health(
     Ok(Health {
         records: record_count,
         uncovered,
+        expired,
         new_members: Vec::new(),
-        warnings: Vec::from_iter(warning),
+        warnings: warning.into_iter().chain(expiry_warning(expired, record_count)).collect(),
     })
 }
 

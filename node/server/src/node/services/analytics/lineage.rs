@@ -9,7 +9,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_analytics::{Health, TrainingRecords};
+use precinto_analytics::{Health, MissingRecords, TrainingRecords};
 use precinto_ports::{NodeError, codes};
 use precinto_protocol::records::RecordId;
 use tokio::sync::Mutex as AsyncMutex;
@@ -43,7 +43,9 @@ struct Comparison {
     added_count: u64,
     /// The value of [`Rates::removed`] at the time of the comparison.
     removed_count: u64,
-    uncovered_per_owner: Vec<u64>,
+    /// The size of [`Rates::expired`] at the time of the comparison.
+    expired_count: usize,
+    missing: MissingRecords,
 }
 
 impl Lineage {
@@ -53,20 +55,21 @@ impl Lineage {
         // compare again if a result was added while some training record was uncovered, because the
         // added result may be that record.
         let still_valid = last_comparison.take().filter(|last| {
-            last.removed_count == rates.removed
+            (last.removed_count, last.expired_count) == (rates.removed, rates.expired.len())
                 && (last.added_count == rates.added
-                    || last.uncovered_per_owner.iter().all(|count| *count == 0))
+                    || last.missing.uncovered.iter().all(|count| *count == 0))
         });
-        let uncovered_per_owner = still_valid.map_or_else(
-            || self.trained_on.count_missing(&rates.history),
-            |last| last.uncovered_per_owner,
+        let missing = still_valid.map_or_else(
+            || self.trained_on.count_missing(&rates.history, &rates.expired),
+            |last| last.missing,
         );
         let comparison = last_comparison.insert(Comparison {
             added_count: rates.added,
             removed_count: rates.removed,
-            uncovered_per_owner,
+            expired_count: rates.expired.len(),
+            missing,
         });
-        self.trained_on.health(&rates.history, &comparison.uncovered_per_owner)
+        self.trained_on.health(&rates.history, &comparison.missing)
     }
 }
 

@@ -1,6 +1,8 @@
 //! Live rates: how often past controls found an irregularity. They are computed from all control
 //! results that may be used for training now.
 
+use std::collections::BTreeSet;
+
 use precinto_analytics::{ControlResult, Fingerprint, History, PackedResult};
 use precinto_ports::NodeError;
 use precinto_protocol::records::Version;
@@ -22,6 +24,26 @@ pub(in crate::node) struct Rates {
     pub(super) added: u64,
     /// Number of results removed since the node started.
     pub(super) removed: u64,
+    /// The results that have expired at a cutoff.
+    pub(super) expired: BTreeSet<Fingerprint>,
+}
+
+impl Rates {
+    /// Records which of these results have expired, so that a model's health can tell them from
+    /// uncovered ones.
+    pub(in crate::node) fn record_expired(
+        &mut self,
+        exchange: &Exchange,
+        agreement_view: &AgreementView,
+        versions: &[Version<Facts>],
+    ) -> Result<(), NodeError> {
+        for version in versions {
+            if agreement_view.ledger.has_expired(&exchange.member, (Self::TYPE, version))? {
+                self.expired.insert(Fingerprint::new(&version.member, version.id));
+            }
+        }
+        Ok(())
+    }
 }
 
 impl Projection for Rates {

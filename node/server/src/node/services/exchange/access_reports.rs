@@ -9,7 +9,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use precinto_exchange::{ReceivedReport, ReportProgress};
+use precinto_exchange::{REPORT_RETENTION_MS, ReceivedReport, ReportProgress};
 use precinto_network::RequestLane;
 use precinto_ports::{AccessReport, NodeError};
 use precinto_protocol::{
@@ -196,8 +196,12 @@ impl Exchange {
             .and_then(|delivered| delivered.open(&self.member, &reading.root).zip(Some(delivered)));
         let Some((contents, list)) = verified else {
             progress.add_missing_report();
-            self.metrics.raise_alarm("reading");
-            tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");
+            if reading.until_ms.saturating_add(REPORT_RETENTION_MS) < self.started_ms {
+                tracing::warn!(member, node = reading.node, %transaction, "an access report is missing, because this node requested it after more than 30 days");
+            } else {
+                self.metrics.raise_alarm("reading");
+                tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");
+            }
             return self.vault.set_report_progress(reading.node, &progress).map_err(vault_error);
         };
         // `add_report` returns whether the number of reads is unusually high.

@@ -3,14 +3,19 @@
 //! These decisions need only the ledger and the vault. The tasks in [`receiver`](super::receiver)
 //! and [`declaring`](super::declaring) supply the timers and the network.
 
+mod declarations;
 mod erasure;
 mod replaced;
 mod scan;
+mod sweep;
 #[cfg(test)]
 mod tests;
 
+pub(in crate::node) use declarations::UndeclaredErasures;
+pub(super) use declarations::WipeSchedule;
 pub(in crate::node) use replaced::{IN_FLIGHT_MS, ReplacedVersions};
 pub(super) use scan::{TICK, WatchedDetails};
+pub(in crate::node) use sweep::Sweeps;
 
 use precinto_core::LedgerCell;
 use precinto_exchange::{ExchangeRules, Vault};
@@ -35,6 +40,8 @@ pub(in crate::node) struct Custody<'a> {
     pub ledger: &'a LedgerCell,
     pub events: &'a EventReader,
     pub replaced_versions: &'a ReplacedVersions,
+    pub undeclared: &'a UndeclaredErasures,
+    pub sweeps: &'a Sweeps,
     pub delivery_changes: &'a broadcast::Sender<Vec<RecordRef>>,
     pub metrics: &'a Metrics,
 }

@@ -7,7 +7,11 @@ use precinto_core::EventRecord;
 use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::{self, Transition},
-    agreements::{self, RecordRef, erasure::erased_record},
+    agreements::{
+        self, RecordRef,
+        erasure::erased_record,
+        retention::{DECLARED_TOPIC, EXPIRED_TOPIC, HOLD_TOPIC, PERIOD_TOPIC},
+    },
     cbor,
     governance::{self, ProposalEvent, ProposalStatus},
     outcome::Event,
@@ -27,6 +31,8 @@ const PAGE_SIZE: usize = 1000;
 pub(in crate::node) struct EventPage {
     pub versions: Vec<(RecordType, Version<Facts>)>,
     pub agreements_changed: bool,
+    /// Whether an owner has raised a cutoff.
+    pub has_cutoff: bool,
     /// Records that must be checked again although they have no new version. Either their erasure
     /// was ordered, or they are in the [`DetailsIndex`] and their authorization was granted or
     /// changed.
@@ -48,6 +54,7 @@ impl EventPage {
             && self.erased_records.is_empty()
             && self.records_to_recheck.is_empty()
             && !self.agreements_changed
+            && !self.has_cutoff
     }
 }
 
@@ -110,6 +117,10 @@ fn changes_agreements(event: &Event) -> bool {
         let proposal = cbor::decode::<ProposalEvent>(&event.payload);
         return proposal.is_ok_and(|it| it.status == ProposalStatus::Enacted);
     }
+    // Periods and holds take effect only through a cutoff, for which the tasks have their own steps.
+    if [PERIOD_TOPIC, HOLD_TOPIC, EXPIRED_TOPIC, DECLARED_TOPIC].contains(&&*event.topic) {
+        return false;
+    }
     // A mutual recognition arrangement (MRA) decides whether sharing an operator's details needs
     // the operator's consent.
     (event.contract == aeo::CONTRACT && event.topic.starts_with("aeo.mra-"))
@@ -140,6 +151,7 @@ fn read_page(
             cbor::decode(&stored_event.bytes).map_err(|error| internal(&error.into()))?;
         let event = record.event;
         page.agreements_changed |= changes_agreements(&event);
+        page.has_cutoff |= event.contract == agreements::CONTRACT && event.topic == EXPIRED_TOPIC;
         if !details.is_empty()
             && event.contract == aeo::CONTRACT
             && let Ok(Transition { authorization, .. }) = cbor::decode(&event.payload)
@@ -176,6 +188,9 @@ mod tests {
         assert!(changes("agreements", "agreements.resumed"));
         assert!(!changes("agreements", "agreements.destroyed"));
         assert!(!changes("aeo", "aeo.suspended"));
+        for topic in [PERIOD_TOPIC, HOLD_TOPIC, EXPIRED_TOPIC, DECLARED_TOPIC] {
+            assert!(!changes("agreements", topic));
+        }
     }
 
     #[test]

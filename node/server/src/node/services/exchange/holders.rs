@@ -3,7 +3,7 @@
 use precinto_exchange::{DeliveryEntry, ReceivedAck, VersionRef};
 use precinto_ports::{Holder, NodeError, ReplacedErasure, ReportedReads};
 use precinto_protocol::{
-    agreements::{Destruction, EraseReplaced, RecordRef},
+    agreements::{Destruction, EraseReplaced, RecordRef, retention::ExpiryDeclaration},
     hash::Hash,
     identity::NodeId,
     records::{RecordId, WithdrawalReason},
@@ -76,6 +76,8 @@ pub(super) struct Erasures {
     deliveries_end_ms: u64,
     /// The order to erase the replaced versions, with the declarations made for it.
     replaced: Option<(EraseReplaced, Vec<Destruction>)>,
+    /// Each node's first declaration of a cutoff that covers the record.
+    expiry_declarations: Vec<ExpiryDeclaration>,
 }
 
 impl Erasures {
@@ -86,14 +88,26 @@ impl Erasures {
         let with_declarations =
             |order| ledger.declarations_for_order(&order).map(|declarations| (order, declarations));
         let replaced = ledger.erase_replaced_order(record)?.map(with_declarations).transpose()?;
-        let withdrawal =
-            ledger.version(record)?.filter(|it| it.withdrawn == Some(WithdrawalReason::Rights));
+        let newest = ledger.version(record)?;
+        let of_expiry = |it| ledger.declarations_of_expiry((record.record_type, it));
+        let expiry_declarations = newest.as_ref().map(of_expiry).transpose()?.unwrap_or_default();
+        let withdrawal = newest.filter(|it| it.withdrawn == Some(WithdrawalReason::Rights));
         let deliveries_end_ms = withdrawal.map_or(u64::MAX, |it| it.recorded_ms);
         Ok(Erasures {
             whole_record_declarations: ledger.erasure_declarations(record)?,
             deliveries_end_ms,
             replaced,
+            expiry_declarations,
         })
+    }
+
+    /// Returns the time at which a node declared the erasure of the record, by itself or with all
+    /// expired records.
+    fn whole_record_erased_ms(&self, delivery: &DeliveryEntry) -> Option<u64> {
+        let mut expiries = self.expiry_declarations.iter();
+        let expiry = expiries.find(|it| (&it.holder, it.node) == (&delivery.member, delivery.node));
+        declared_ms(&self.whole_record_declarations, delivery, self.deliveries_end_ms)
+            .or(expiry.map(|it| it.declared_ms))
     }
 
     /// Returns the time at which a node declared that it no longer holds any version.
@@ -102,8 +116,7 @@ impl Erasures {
         ledger: &LedgerState,
         delivery: &DeliveryEntry,
     ) -> Result<Option<u64>, NodeError> {
-        let fully_erased_ms =
-            declared_ms(&self.whole_record_declarations, delivery, self.deliveries_end_ms);
+        let fully_erased_ms = self.whole_record_erased_ms(delivery);
         let Some((order, _)) = self.replaced.as_ref().filter(|_| fully_erased_ms.is_none()) else {
             return Ok(fully_erased_ms);
         };
@@ -129,11 +142,8 @@ impl Erasures {
         let declaration = declarations
             .iter()
             .find(|it| (&it.holder, it.node) == (&delivery.member, delivery.node));
-        let destroyed_ms = declaration.map(|it| it.declared_ms).or(declared_ms(
-            &self.whole_record_declarations,
-            delivery,
-            self.deliveries_end_ms,
-        ));
+        let destroyed_ms =
+            declaration.map(|it| it.declared_ms).or(self.whole_record_erased_ms(delivery));
         Some(ReplacedErasure { before: order.before, ordered_ms: order.ordered_ms, destroyed_ms })
     }
 }
@@ -204,8 +214,11 @@ impl Exchange {
         let filed_ms = first_version.map_or(0, |it| it.recorded_ms);
         let partner_nodes: Vec<Node> =
             self.nodes.borrow().iter().filter(|it| it.member != self.member).cloned().collect();
-        let copies_at =
-            |member: &str| possible_copies(&partner_nodes, &deliveries, member, filed_ms);
+        let copies_at = |member: &str| {
+            let mut nodes = possible_copies(&partner_nodes, &deliveries, member, filed_ms);
+            nodes.retain(|node| erasures.expiry_declarations.iter().all(|it| it.node != *node));
+            nodes
+        };
         deliveries.iter().map(|it| holder(it.clone(), copies_at(&it.member))).collect()
     }
 }

@@ -4,8 +4,8 @@ use std::{sync::Arc, time::Duration};
 
 use precinto_exchange::Store;
 use precinto_ports::NodeError;
-use precinto_protocol::{agreements::RecordRef, hash::Hash};
-use precinto_records::NOTARIZED_TYPES;
+use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
+use precinto_records::{Facts, NOTARIZED_TYPES, RecordType};
 use precinto_storage::LedgerView;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -22,7 +22,7 @@ const PAUSE_FACTOR: u32 = 99;
 /// Time that a record may take to arrive from another node of the same member, in milliseconds.
 pub const COPIED_WITHIN_MS: u64 = 5 * 60 * 1000;
 
-/// The newest version of a record that is not withdrawn.
+/// The newest version of a record that is neither withdrawn nor expired.
 pub struct ExpectedRecord {
     /// The record.
     pub record: RecordRef,
@@ -30,6 +30,14 @@ pub struct ExpectedRecord {
     pub commitment: Hash,
     /// Time at which the ledger recorded the version, as Unix time in milliseconds.
     pub recorded_ms: u64,
+}
+
+/// Whether the owner's vault must contain a record's newest version.
+pub(super) fn is_expected(
+    ledger: &LedgerState,
+    newest @ (_, version): (RecordType, &Version<Facts>),
+) -> Result<bool, NodeError> {
+    Ok(version.withdrawn.is_none() && !ledger.has_expired(&version.member, newest)?)
 }
 
 /// Calls `visit` for every record that a member's vault must contain.
@@ -40,13 +48,15 @@ pub fn each_expected_record(
 ) -> Result<(), NodeError> {
     let ledger = LedgerState::from_view(view)?;
     NOTARIZED_TYPES.into_iter().try_for_each(|record_type| {
-        ledger.each_record(record_type, member, |version| match version.withdrawn {
-            Some(_) => Ok(()),
-            None => visit(ExpectedRecord {
+        ledger.each_record(record_type, member, |version| {
+            if !is_expected(&ledger, (record_type, &version))? {
+                return Ok(());
+            }
+            visit(ExpectedRecord {
                 record: RecordRef { owner: version.member, record_type, id: version.id },
                 commitment: version.commitment,
                 recorded_ms: version.recorded_ms,
-            }),
+            })
         })
     })
 }
@@ -109,9 +119,12 @@ impl Exchange {
                     .map_err(vault_error)?
                     .is_none()
             {
-                // The record may have been withdrawn and erased since the comparison began.
-                let newest = LedgerState::newest(&self.ledger)?.version(&expected.record)?;
-                missing_count += i64::from(newest.is_some_and(|it| it.withdrawn.is_none()));
+                // The record may have been erased since the comparison began.
+                let ledger = LedgerState::newest(&self.ledger)?;
+                if let Some(newest) = ledger.version(&expected.record)? {
+                    let newest = (expected.record.record_type, &newest);
+                    missing_count += i64::from(is_expected(&ledger, newest)?);
+                }
             }
             Ok(())
         })?;

@@ -99,7 +99,7 @@ use tokio::{
     time::sleep,
 };
 
-use self::custody::{Custody, ReplacedVersions};
+use self::custody::{Custody, ReplacedVersions, Sweeps, UndeclaredErasures};
 use super::loading::Loading;
 use crate::node::{
     health::{disk::Disk, halt::Halt, link::Link, metrics::Metrics},
@@ -167,6 +167,10 @@ pub(in crate::node) struct Exchange {
     pub lost_files: parking_lot::Mutex<BTreeSet<(VersionRef, Hash)>>,
     /// The in-memory state for the erasure of replaced versions.
     pub replaced_versions: ReplacedVersions,
+    /// The erased records that await their declaration.
+    pub undeclared: UndeclaredErasures,
+    /// The progress of erasing the records that cutoffs cover.
+    pub sweeps: Sweeps,
     /// Number of fetched chunks that could not be stored, for example because the file's digest was
     /// wrong. Each failure changes which node is tried first.
     pub rejected_chunk_count: AtomicUsize,
@@ -211,6 +215,8 @@ impl Exchange {
             ledger: &self.ledger,
             events: &self.events,
             replaced_versions: &self.replaced_versions,
+            undeclared: &self.undeclared,
+            sweeps: &self.sweeps,
             delivery_changes: &self.delivery_changes,
             metrics: &self.metrics,
         }

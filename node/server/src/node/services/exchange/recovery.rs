@@ -448,22 +448,23 @@ impl Exchange {
         })
     }
 
-    /// Marks an owner's versions as lost, unless the ledger has replaced or withdrawn them
-    /// meanwhile.
+    /// Marks an owner's versions as lost, unless they were replaced or withdrawn meanwhile, or
+    /// have expired.
     pub(super) fn mark_lost(
         &self,
         owner: &MemberId,
         versions: &[VersionRef],
     ) -> Result<(), NodeError> {
-        let newly_lost = self.vault.mark_lost(owner, versions).map_err(vault_error)?;
+        let marked = self.vault.mark_lost(owner, versions).map_err(vault_error)?;
+        let ledger = LedgerState::newest(&self.ledger)?;
+        let mut newly_lost = Vec::new();
+        for record in marked {
+            let Some(newest) = ledger.version(&record)? else { continue };
+            self.custody().clear_stale_lost_mark(&ledger, (record.record_type, &newest));
+            newly_lost.extend(self.vault.is_lost(&record, &newest.commitment).then_some(record));
+        }
         if newly_lost.is_empty() {
             return Ok(());
-        }
-        let ledger = LedgerState::newest(&self.ledger)?;
-        for record in &newly_lost {
-            if let Some(newest) = ledger.version(record)? {
-                self.custody().clear_stale_lost_mark(record.record_type, &newest);
-            }
         }
         tracing::warn!(
             owner,

@@ -32,7 +32,7 @@ pub(in crate::node) struct CopyTerms<'a> {
     pub state: CopyState,
     /// The agreements in force that cover the version. Empty if the holder owns the record.
     pub grants: Vec<Grant<'a>>,
-    /// End of the retention period, Unix time in milliseconds.
+    /// End of the agreed retention period, Unix time in milliseconds.
     pub ends_ms: Option<u64>,
 }
 
@@ -42,7 +42,7 @@ impl AgreementView {
     pub(in crate::node) fn copy_terms(
         &self,
         holder: &str,
-        Subject { record_type, version, newest }: Subject<'_>,
+        subject @ Subject { record_type, version, newest }: Subject<'_>,
         copy: Option<&Entry>,
     ) -> Result<CopyTerms<'_>, NodeError> {
         let ledger = &self.ledger;
@@ -57,6 +57,7 @@ impl AgreementView {
             // consent.
             facts.is_barred = erasure_order.is_some_and(|it| version.number < it.before);
         }
+        facts.is_expired = ledger.expiry(holder, subject)?.is_some();
         if newest.member == holder {
             // The owner needs no agreement to hold its own record.
             facts.is_covered = true;
@@ -74,7 +75,7 @@ impl AgreementView {
         let agreed_end_ms =
             ledger.retention_end(self.agreements.as_signed(), holder, record_type, version)?;
         let ends_ms = agreed_end_ms.into_iter().chain(copy.and_then(|it| it.keep_until_ms)).min();
-        facts.is_expired = ends_ms.is_some_and(|it| it <= wall_clock_ms());
+        facts.is_expired |= ends_ms.is_some_and(|it| it <= wall_clock_ms());
         Ok(CopyTerms { state: facts.state(), grants, ends_ms })
     }
 

@@ -11,6 +11,7 @@ use tokio::time::{sleep, timeout};
 use super::{
     Exchange,
     deliveries::{Counters, MAX_LISTED},
+    inventory::is_expected,
     vault_error,
 };
 use crate::node::{
@@ -126,7 +127,8 @@ impl Exchange {
             lost_files.into_iter().filter(|(_, file)| self.stored_bytes(file).is_none())
         {
             let newest = ledger.version(&self.own_record_ref(&record))?;
-            if newest.is_some_and(|it| it.commitment == record.commitment && it.withdrawn.is_none())
+            if let Some(newest) = newest.filter(|it| it.commitment == record.commitment)
+                && is_expected(&ledger, (record.record_type, &newest))?
             {
                 affected.insert(record);
             }

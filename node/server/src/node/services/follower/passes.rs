@@ -12,7 +12,8 @@ use crate::node::services::cursor::RecordKey;
 pub(super) enum Urgency {
     /// The value may contain records that the member may no longer use. Every reader waits.
     Required,
-    /// The pass only adds records or fields. A reader that needs a complete value waits.
+    /// The pass only adds records or fields, or removes records that have just expired at a cutoff.
+    /// A reader that needs a complete value waits.
     Additive,
     /// The daily pass, which schedules the coming rechecks. No reader waits.
     Routine,

@@ -16,11 +16,16 @@ use precinto_records::{Facts, RecordType};
 use super::{LedgerState, RecordKey, key, or_internal};
 
 impl LedgerState {
-    /// Fails if the channel's `agreements` contract does not have `method`.
-    pub(in crate::node) fn check_erasure_method(&self, method: &str) -> Result<(), NodeError> {
+    /// Whether the channel's `agreements` contract has `method`.
+    pub(in crate::node) fn has_agreements_method(&self, method: &str) -> Result<bool, NodeError> {
         self.required_contract_id(agreements::CONTRACT)?;
         let contract = or_internal(Registry::new(&self.state).contract(agreements::CONTRACT))?;
-        if contract.is_some_and(|contract| contract.policies.iter().any(|it| it.method == method)) {
+        Ok(contract.is_some_and(|contract| contract.policies.iter().any(|it| it.method == method)))
+    }
+
+    /// Fails if the channel's `agreements` contract does not have `method`.
+    pub(in crate::node) fn check_erasure_method(&self, method: &str) -> Result<(), NodeError> {
+        if self.has_agreements_method(method)? {
             return Ok(());
         }
         let message = format!(

@@ -191,6 +191,23 @@ impl LedgerState {
         if latest.is_settled(AsOf { effective_ms: now_ms, recorded_ms: u64::MAX }) {
             return Ok(CurrentAuthorization { authorization: Some(latest), next_ms: None });
         }
+        let history = self.authorization_history(&latest)?;
+        let times = history.iter().map(|it| it.transition.effective_ms);
+        // If the authorization is not valid yet, use the first time in its history instead of now.
+        // An amendment never takes effect before the authorization's first day of validity.
+        let effective_ms = now_ms.max(times.clone().min().unwrap_or(0));
+        let as_of = AsOf { effective_ms, recorded_ms: u64::MAX };
+        Ok(CurrentAuthorization {
+            authorization: standing(&history, as_of).map(|it| it.authorization),
+            next_ms: times.filter(|it| *it > effective_ms).min(),
+        })
+    }
+
+    /// Returns the changes of an authorization, oldest first.
+    pub(super) fn authorization_history(
+        &self,
+        latest: &Authorization,
+    ) -> Result<Vec<Recorded>, NodeError> {
         let member = latest.member.as_bytes();
         let number = latest.number.as_bytes();
         let contract = self.required_contract_id(aeo::CONTRACT)?;
@@ -203,15 +220,7 @@ impl LedgerState {
             let transition = or_internal(cbor::decode(&entry.payload))?;
             history.push(Recorded { recorded_ms: entry.time_ms, transition });
         }
-        let times = history.iter().map(|it| it.transition.effective_ms);
-        // If the authorization is not valid yet, use the first time in its history instead of now.
-        // An amendment never takes effect before the authorization's first day of validity.
-        let effective_ms = now_ms.max(times.clone().min().unwrap_or(0));
-        let as_of = AsOf { effective_ms, recorded_ms: u64::MAX };
-        Ok(CurrentAuthorization {
-            authorization: standing(&history, as_of).map(|it| it.authorization),
-            next_ms: times.filter(|it| *it > effective_ms).min(),
-        })
+        Ok(history)
     }
 
     /// Returns all mutual recognition arrangements.

@@ -170,25 +170,22 @@ fn count_unshared_images(
     catalogue: &Catalogue,
 ) -> Result<Vec<UnsharedImages>, NodeError> {
     let mut counts: BTreeMap<(String, &'static str), u64> = BTreeMap::new();
-    LedgerState::newest(&exchange.ledger)?.each_record_after(
-        Scans::TYPE,
-        None,
-        None,
-        |version| {
-            if let Facts::Reference(facts) = &version.facts
-                && facts.modality == Modality::XRay
-                && version.withdrawn.is_none()
-                && version.member != exchange.member
-                && !catalogue.has(&version.member, version.id)
-            {
-                for threat in threats(facts.categories.iter().map(|it| it.name())) {
-                    *counts.entry((version.member.clone(), threat)).or_default() +=
-                        u64::from(facts.images);
-                }
+    let ledger = LedgerState::newest(&exchange.ledger)?;
+    ledger.each_record_after(Scans::TYPE, None, None, |version| {
+        if let Facts::Reference(facts) = &version.facts
+            && facts.modality == Modality::XRay
+            && version.withdrawn.is_none()
+            && version.member != exchange.member
+            && !catalogue.has(&version.member, version.id)
+            && !ledger.has_expired(&exchange.member, (Scans::TYPE, &version))?
+        {
+            for threat in threats(facts.categories.iter().map(|it| it.name())) {
+                *counts.entry((version.member.clone(), threat)).or_default() +=
+                    u64::from(facts.images);
             }
-            Ok(true)
-        },
-    )?;
+        }
+        Ok(true)
+    })?;
     let row = |((member, threat), images)| UnsharedImages { member, threat, images };
     Ok(counts.into_iter().map(row).collect())
 }

@@ -7,7 +7,7 @@
 use precinto_exchange::{Proposal, VersionRef};
 use precinto_ports::{
     Consistency, FilingError, NodeError, OfficerCall, PendingChange, PendingPage, ProposalRef,
-    QueryCall, codes,
+    QueryCall, RecordVerdict, codes,
 };
 use precinto_protocol::{
     agreements::RecordRef,
@@ -23,6 +23,7 @@ use super::{
     Inner,
     comparing::check_follows,
     contract_of, erasing,
+    expiring::{check_not_held, expired_error},
     filing::{Draft, Step, check_not_withdrawn, new_proposal},
     internal,
 };
@@ -69,6 +70,11 @@ impl Inner {
         let rights = Some(WithdrawalReason::Rights);
         if Some(reason) != rights || current.withdrawn == rights {
             check_not_withdrawn(&current)?;
+        }
+        if Some(reason) == rights {
+            check_not_held(&ledger, record)?;
+        } else if ledger.has_expired(&record.owner, (record_type, &current))? {
+            return Err(expired_error(id));
         }
         check_follows(follows, current.number)?;
         let step = if self.needs_approval(record_type)? {
@@ -375,6 +381,9 @@ impl Inner {
             return Ok((author, Draft { id: record.id, version, step: Step::Nothing }));
         }
         self.check_unchanged(&proposal, current.as_ref())?;
+        if proposal.erases_before.is_some() || withdrawal == Some(WithdrawalReason::Rights) {
+            check_not_held(&ledger, &record_ref)?;
+        }
         let call = if let Some(before) = proposal.erases_before {
             erasing::erase_replaced_call(record_ref, before, approved_by)
         } else if let Some(reason) = withdrawal {
@@ -389,7 +398,13 @@ impl Inner {
             let schema =
                 Schema::find_by_hash(entry.schema).ok_or_else(|| unknown_record(record.id))?;
             let document = self.checker().check(schema, entry.text.as_bytes(), wall_clock_ms());
-            self.filing_call(&document.map_err(FilingError::Invalid)?, &record, number, approved_by)
+            let document = document.map_err(FilingError::Invalid)?;
+            let comparison =
+                self.compare_with_cutoff(&ledger, &document, current.as_ref(), None)?;
+            if comparison.is_some_and(|it| it.verdict == RecordVerdict::Expired) {
+                return Err(expired_error(record.id).with_hint("Decline the proposal.").into());
+            }
+            self.filing_call(&document, &record, number, approved_by)
         };
         let approved = Proposal { approved_ms: Some(wall_clock_ms()), ..proposal };
         self.exchange

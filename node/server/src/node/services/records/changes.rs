@@ -139,7 +139,8 @@ impl Tracker for Changes {
             schedule.extend(ends_ms.map(|it| (index, Recheck::At(it))));
             let lacks_own_document = visible.is_none()
                 && version.member == exchange.member
-                && version.withdrawn.is_none();
+                && version.withdrawn.is_none()
+                && !agreement_view.ledger.has_expired(&exchange.member, (record_type, version))?;
             if lacks_own_document || content == Some(AWAITED) {
                 schedule.push((index, Recheck::OnDelivery));
             }

@@ -51,8 +51,15 @@ impl Inner {
             |(submission, record): (&Submission, Result<Record, FilingError>)| -> CheckResult {
                 let record = record?;
                 let (record_ref, current) = self.locate((&ledger, keys), &record)?;
+                let current = current.as_ref();
                 let comparison =
-                    self.compare(&ledger, &record_ref, current.as_ref(), submission)?;
+                    match self.compare_with_cutoff(&ledger, &record, current, Some(submission))? {
+                        Some(skipped) if skipped.verdict == RecordVerdict::Expired => {
+                            return Ok(skipped);
+                        }
+                        Some(comparison) => comparison,
+                        None => self.compare(&ledger, &record_ref, current, submission)?,
+                    };
                 let mut warnings = record.warnings();
                 warnings.extend(named_models.warning(&self.exchange, (&ledger, keys), &record)?);
                 warnings.extend(super::unaccepted::warning(&signed, &member, &record));

@@ -65,6 +65,7 @@ impl Inner {
             return Err(NodeError::new(codes::NOTHING_REPLACED, message));
         }
         ledger.check_erasure_method(EraseReplaced::METHOD)?;
+        super::expiring::check_not_held(ledger, &record)?;
         let step = if ledger.erase_replaced_order(&record)?.is_some_and(|it| it.before >= before) {
             Step::Nothing
         } else if self.needs_approval(record_type)? {

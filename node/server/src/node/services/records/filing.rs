@@ -22,7 +22,9 @@ use precinto_records::{
 };
 use serde_json::Value;
 
-use super::{Inner, comparing::earlier_version_error, contract_of, internal};
+use super::{
+    Inner, comparing::earlier_version_error, contract_of, expiring::expired_error, internal,
+};
 use crate::{
     keyfile,
     node::{
@@ -169,9 +171,7 @@ impl Inner {
                 if let Some(accepted) = pending {
                     return Ok(Draft::repeat_of(accepted));
                 }
-                let draft =
-                    self.draft_one((&record, document), options, (&ledger, keys), &mut writes);
-                draft.map_err(FilingError::Refused)
+                self.draft_one((&record, document), options, (&ledger, keys), &mut writes)
             },
         );
         let drafts = drafts.collect();
@@ -255,12 +255,18 @@ impl Inner {
         FilingOptions { officer, .. }: FilingOptions,
         (ledger, keys): (&LedgerState, &IdKeys),
         writes: &mut PendingWrites,
-    ) -> Result<Draft, NodeError> {
+    ) -> Result<Draft, FilingError> {
         let record_type = record.schema().record_type;
         let (record_ref, current) = self.locate((ledger, keys), record)?;
         let id = record_ref.id;
-        current.as_ref().map_or(Ok(()), check_not_withdrawn)?;
-        let comparison = self.compare(ledger, &record_ref, current.as_ref(), submitted)?;
+        let comparison =
+            match self.compare_with_cutoff(ledger, record, current.as_ref(), Some(submitted))? {
+                Some(comparison) => comparison,
+                None => {
+                    current.as_ref().map_or(Ok(()), check_not_withdrawn)?;
+                    self.compare(ledger, &record_ref, current.as_ref(), submitted)?
+                }
+            };
         let newest = comparison.newest_version;
         let version = comparison.newest_version + 1;
         match comparison.verdict {
@@ -268,8 +274,9 @@ impl Inner {
                 return Ok(Draft { id, version: newest, step: Step::Nothing });
             }
             RecordVerdict::Earlier if submitted.follows.is_none() => {
-                return Err(earlier_version_error(&comparison));
+                return Err(earlier_version_error(&comparison).into());
             }
+            RecordVerdict::Expired => return Err(expired_error(id).into()),
             _ => {}
         }
         current.as_ref().map_or(Ok(()), |it| self.check_label_meanings(ledger, record, it))?;
@@ -277,7 +284,7 @@ impl Inner {
         if needs_approval {
             if writes.proposals.iter().any(|it| it.record.id == id) {
                 let message = "another document of this request already changes the record";
-                return Err(NodeError::new("not-newest", message));
+                return Err(NodeError::new("not-newest", message).into());
             }
             if let Some(commitment) = self.pending_commitment(&record_ref, newest, submitted)? {
                 return Ok(Draft { id, version, step: Step::Approval(commitment) });

@@ -140,6 +140,9 @@ impl Inner {
             sharing: sharing.flatten(),
             partial: entry.as_ref().is_some_and(is_partial),
             lost: entry.is_none() && self.exchange.is_lost(record_type, &version),
+            is_held: version.member == self.exchange.member
+                && state.is_readable()
+                && agreement_view.ledger.is_held(&self.own_record_ref(record_type, version.id))?,
             document: entry.map(|entry| entry.text),
             version,
             transaction,

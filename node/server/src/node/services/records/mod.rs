@@ -25,6 +25,7 @@ mod approval;
 mod changes;
 mod comparing;
 mod erasing;
+mod expiring;
 mod filing;
 mod finding;
 mod mentions;
@@ -33,6 +34,7 @@ mod photos;
 mod published_files;
 mod publishing;
 mod recipients;
+mod retention;
 mod scans;
 mod sending;
 mod table_reading;
@@ -50,14 +52,15 @@ use precinto_member::accounts::Accounts;
 use precinto_ports::{
     AcceptedChange, AccessReport, BoxFuture, ChangesQuery, CheckResult, Coverage, Cursor,
     EventView, ExchangeStatus, FileState, FilingError, Holder, Mentions, NodeError, NodePort,
-    OfficerCall, PendingPage, PortFuture, ProposalRef, ReadContext, RecordChanges, RecordOpening,
-    RecordPage, RecordSearch, RecordsPort, StoredRecord, Submission, TableReceivers, Upload, codes,
+    OfficerCall, PendingPage, PortFuture, ProposalRef, ReadContext, RecordAges, RecordChanges,
+    RecordOpening, RecordPage, RecordSearch, RecordsPort, RetentionChange, RetentionState,
+    StoredRecord, Submission, TableReceivers, Upload, codes,
 };
 use precinto_protocol::{
-    agreements::{EraseCopies, Purpose, RecordRef, reading::Content},
+    agreements::{EraseCopies, Purpose, RecordRef, reading::Content, retention::Retention},
     commitment::Disclosure,
     hash::Hash,
-    records::{RecordId, Version, WithdrawalReason},
+    records::{Month, RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
     tables::{Publish, TableVersion},
     transaction::TransactionId,
@@ -116,6 +119,7 @@ struct Inner {
     proposal_lock: Mutex<()>,
     /// Recognizes the repetition of a pending change.
     recent_changes: RecentChanges,
+    counted_ages: retention::CountedAges,
 }
 
 impl RecordService {
@@ -141,6 +145,7 @@ impl RecordService {
             types_needing_approval: config.approval.clone(),
             proposal_lock: Mutex::default(),
             recent_changes: RecentChanges::default(),
+            counted_ages: retention::CountedAges::default(),
         })))
     }
 
@@ -348,6 +353,46 @@ impl RecordsPort for RecordService {
 
     fn erase_copies_call(&self, order: EraseCopies) -> PortFuture<'_, OfficerCall> {
         Box::pin(self.blocking(move |inner| inner.copies_erasure(&order)))
+    }
+
+    fn own_retention(&self, record_type: RecordType) -> PortFuture<'_, Retention> {
+        Box::pin(self.blocking(move |inner| inner.own_retention(&inner.ledger()?, record_type)))
+    }
+
+    fn retention_states(&self) -> PortFuture<'_, Vec<RetentionState>> {
+        Box::pin(self.blocking(Inner::retention_states))
+    }
+
+    fn record_ages(&self, record_type: RecordType) -> PortFuture<'_, Arc<RecordAges>> {
+        Box::pin(self.count_ages(record_type))
+    }
+
+    fn retention_call(&self, change: RetentionChange) -> PortFuture<'_, OfficerCall> {
+        Box::pin(self.read_private(move |inner| inner.retention_call(change)))
+    }
+
+    fn due_cutoffs(&self) -> PortFuture<'_, Vec<(RecordType, Month)>> {
+        Box::pin(async move {
+            match self.0.exchange.is_ready().await {
+                true => self.blocking(Inner::due_cutoffs).await,
+                false => Ok(Vec::new()),
+            }
+        })
+    }
+
+    fn expiring_results(&self, month: Month, ids: Vec<RecordId>) -> PortFuture<'_, Vec<RecordId>> {
+        Box::pin(self.blocking(move |inner| inner.expiring_results(month, ids)))
+    }
+
+    fn raise_cutoff(&self, record_type: RecordType, month: Month) -> PortFuture<'_, ()> {
+        Box::pin(self.blocking(move |inner| inner.raise_cutoff(record_type, month)))
+    }
+
+    fn has_expired(&self, record_type: RecordType, reference: String) -> PortFuture<'_, bool> {
+        Box::pin(async move {
+            let keys = self.0.exchange.id_keys().await?;
+            self.blocking(move |it| it.has_expired_reference(&keys, record_type, &reference)).await
+        })
     }
 
     fn file_state(&self, digest: Hash) -> PortFuture<'_, Option<FileState>> {

@@ -10,7 +10,7 @@ use precinto_protocol::{
 use serde_json::Value;
 
 use super::{Inner, internal};
-use crate::node::services::exchange::AgreementView;
+use crate::node::services::exchange::{AgreementView, Subject};
 
 impl Inner {
     /// Returns the document and the secret of one version. This member must own the record.
@@ -76,6 +76,16 @@ impl Inner {
     ) -> Result<(u32, Entry), NodeError> {
         let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let lookup = self.version(&agreement_view, record, version)?;
+        if let Some((newest, (version, _), None)) = &lookup {
+            let subject = Subject { record_type: record.record_type, version, newest };
+            if agreement_view.ledger.expiry(&self.exchange.member, subject)?.is_some() {
+                let message =
+                    format!("record {} has expired, and its document is erased", record.id);
+                let hint =
+                    "A proof without fields still shows its commitment and its public facts.";
+                return Err(NodeError::new(codes::RECORD_EXPIRED, message).with_hint(hint));
+            }
+        }
         let copy =
             lookup.and_then(|(_, (version, _), access)| Some((version.number, access?.entry)));
         copy.ok_or_else(|| not_held_error(record))

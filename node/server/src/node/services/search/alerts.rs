@@ -8,7 +8,7 @@ use std::sync::Arc;
 use precinto_ports::NodeError;
 use precinto_protocol::{
     identity::NodeId,
-    records::{RecordId, Version},
+    records::{Month, RecordId, Version},
 };
 use precinto_records::{Facts, RecordType};
 use precinto_register::{Absence, Finding, Findings, NOTIFICATION_PERIOD_MS, Revision};
@@ -37,12 +37,21 @@ impl Tracker for Alerts {
         exchange.supplying_siblings()
     }
 
+    fn possibly_expired(&self, owner: &str, cutoff: Month) -> Option<Vec<RecordId>> {
+        Some(self.0.possibly_before(owner, cutoff))
+    }
+
     fn reconsider(
         &mut self,
         exchange: &Exchange,
         agreements: &AgreementView,
         records @ (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
+        let is_known = |it: &Version<Facts>| {
+            let key = (it.member.clone(), it.id);
+            self.0.recorded_ms(&key).is_some() || self.0.absence(&key).is_some()
+        };
+        let was_known = Vec::from_iter(versions.iter().map(is_known));
         let mut schedule = self.0.reconsider(exchange, agreements, records)?;
         let has_siblings = !exchange.supplying_siblings().is_empty();
         let recent_from_ms = wall_clock_ms().saturating_sub(NOTIFICATION_PERIOD_MS);
@@ -75,7 +84,10 @@ impl Tracker for Alerts {
                     } else {
                         None
                     };
-                self.0.set_absence(key, absence);
+                // Only an expiry that a consumer may have to learn of is kept in memory.
+                let has_expired = (was_known[index] || absence.is_some())
+                    && agreements.ledger.has_expired(&exchange.member, (Findings::TYPE, newest))?;
+                self.0.set_absence(key, has_expired.then_some(Absence::Expired).or(absence));
             }
             if newest.number > 1 && newest.member != exchange.member {
                 let (revision, retention_end_ms) = revision(exchange, agreements, newest)?.unzip();
@@ -99,6 +111,10 @@ fn revision(
     agreements: &AgreementView,
     newest: &Version<Facts>,
 ) -> Result<Option<(Revision, Option<u64>)>, NodeError> {
+    // An expiry retracts nothing, and ends the notice of an earlier retraction.
+    if agreements.ledger.has_expired(&exchange.member, (Findings::TYPE, newest))? {
+        return Ok(None);
+    }
     let from_ms = wall_clock_ms().saturating_sub(NOTIFICATION_PERIOD_MS);
     let mut earlier = Vec::new();
     let mut retention_ends = Vec::new();

@@ -65,6 +65,8 @@ class Result(StrEnum):
     PRESENT = "present"
     """The scan is already stored."""
     WITHDRAWN = "withdrawn"
+    EXPIRED = "expired"
+    """The scan's retention period has ended."""
     COPY = "copy"
     """The file is identical to another file of this import."""
     SKIPPED = "skipped"

@@ -95,6 +95,8 @@ def _validate_at_node(client: Client, items: Sequence[Item], logged_hints: set[s
             item.refuse(*_problems(filing))
         elif filing.comparison and filing.comparison.verdict == "withdrawn":
             item.end(Result.WITHDRAWN)
+        elif filing.comparison and filing.comparison.verdict == "expired":
+            item.end(Result.EXPIRED)
         elif filing.comparison:
             _log_warnings(filing.comparison.warnings, logged_hints)
 

@@ -17,6 +17,7 @@ _EXPLANATIONS = {
     Result.PROPOSED: "awaiting approval",
     Result.PRESENT: "already on record",
     Result.WITHDRAWN: "withdrawn, and not filed again",
+    Result.EXPIRED: "expired, and not filed again",
     Result.COPY: "the same file as another image",
     Result.SKIPPED: "without annotations",
     Result.DIFFERS: "on record with other labels or facts, and not changed",

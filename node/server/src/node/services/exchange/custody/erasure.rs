@@ -1,5 +1,4 @@
-//! Erases records that their owner withdrew or whose retention period has ended, and declares the
-//! erasure.
+//! Erases records that their owner withdrew, or whose agreed retention period has ended.
 //!
 //! After a withdrawal for the reason `rights`, every holder, including the owner, erases all
 //! versions of the record. Each holder declares the erasure on the ledger, where a missing
@@ -17,28 +16,21 @@
 
 use std::collections::BTreeSet;
 
-use precinto_exchange::{Entry, VaultError};
+use precinto_exchange::Entry;
 use precinto_ports::NodeError;
 use precinto_protocol::{
-    agreements::{Destroyed, RecordRef, ReplacedDestroyed},
-    cbor,
+    agreements::{CopyState, RecordRef},
     hash::Hash,
 };
 
 use super::Custody;
-use crate::{
-    node::{
-        health::clock::wall_clock_ms,
-        services::{
-            exchange::{AgreementView, vault_error},
-            ledger_state::LedgerState,
-        },
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::{
+        exchange::{AgreementView, vault_error},
+        ledger_state::LedgerState,
     },
-    vault_copy,
 };
-
-/// Maximum number of declarations in one round. Many records may expire on the same day.
-const DECLARATION_BATCH: usize = 100;
 
 /// Maximum number of records that are erased in one write.
 const ERASURE_BATCH: usize = 1000;
@@ -47,24 +39,36 @@ impl Custody<'_> {
     /// Erases all stored documents of these records, including those that never reached the ledger.
     pub(super) fn erase(
         &self,
-        ledger: &LedgerState,
+        view: &AgreementView,
         records: &[RecordRef],
     ) -> Result<(), NodeError> {
         for batch in records.chunks(ERASURE_BATCH) {
             let mut fully_erased = BTreeSet::new();
             let mut commitments = Vec::new();
+            let mut is_urgent = false;
             for record in batch {
                 let versions = self.stored_commitments(record)?;
                 if !versions.is_empty() {
                     fully_erased.insert(record.clone());
                     commitments.extend(versions);
+                    is_urgent |= self.state_of(view, record)? != Some(CopyState::Expired);
                 }
             }
             if !commitments.is_empty() {
-                self.erase_versions(ledger, fully_erased, &commitments)?;
+                self.erase_versions(&view.ledger, fully_erased, &commitments, is_urgent)?;
             }
         }
         Ok(())
+    }
+
+    /// Returns the state that a copy of a record's newest version has at this node.
+    pub(super) fn state_of(
+        &self,
+        view: &AgreementView,
+        record: &RecordRef,
+    ) -> Result<Option<CopyState>, NodeError> {
+        let Some(newest) = view.version(record)? else { return Ok(None) };
+        Ok(Some(view.copy_terms(self.member, (record.record_type, &newest).into(), None)?.state))
     }
 
     /// Applies the ledger's erasures to records that were just stored, because an erasure may have
@@ -74,10 +78,13 @@ impl Custody<'_> {
         for record in records {
             let Some(newest) = agreement_view.version(record)? else { continue };
             let newest = (record.record_type, &newest);
+            if self.erase_if_expired(&agreement_view, newest, false)? {
+                continue;
+            }
             let state = agreement_view.copy_terms(self.member, newest.into(), None)?.state;
             // `erase_replaced` returns true if the whole record must be erased instead.
             if !state.is_readable() || self.erase_replaced(&agreement_view, newest)? {
-                self.erase(&agreement_view.ledger, std::slice::from_ref(record))?;
+                self.erase(&agreement_view, std::slice::from_ref(record))?;
             }
         }
         Ok(())
@@ -92,8 +99,8 @@ impl Custody<'_> {
         self.vault.versions(record_type.name(), owner, id).map_err(vault_error)
     }
 
-    /// Erases the copies whose retention period has ended.
-    fn erase_expired(&self, ledger: &LedgerState) -> Result<(), NodeError> {
+    /// Erases the copies whose agreed retention period has ended.
+    pub(super) fn erase_past_agreed_period(&self, view: &AgreementView) -> Result<(), NodeError> {
         loop {
             let mut expired = Vec::new();
             let mut records = BTreeSet::new();
@@ -117,7 +124,7 @@ impl Custody<'_> {
                     partly_erased.push(record);
                 }
             }
-            self.erase_versions(ledger, fully_erased, &expired)?;
+            self.erase_versions(&view.ledger, fully_erased, &expired, false)?;
             // The replaced versions go with the newest one, even if their own periods are longer.
             // A node that starts now would erase them too.
             self.repeat_erasures(&partly_erased)?;
@@ -131,6 +138,7 @@ impl Custody<'_> {
         ledger: &LedgerState,
         fully_erased: BTreeSet<RecordRef>,
         versions: &[Hash],
+        is_urgent: bool,
     ) -> Result<(), NodeError> {
         let mut erasures = Vec::new();
         for record in fully_erased {
@@ -141,16 +149,31 @@ impl Custody<'_> {
         // between the two writes, `erase_and_declare` finds the records in that list, and erases
         // their remaining versions before it declares anything.
         self.vault.record_erasures(&erasures).map_err(vault_error)?;
-        self.vault.erase_all(versions).map_err(vault_error)?;
+        self.erase_documents(versions, is_urgent)?;
         self.notify_changed(erasures.iter().map(|(record, _)| record.clone()).collect());
-        for (RecordRef { owner, id, .. }, _) in &erasures {
+        for (record @ RecordRef { owner, id, .. }, _) in &erasures {
+            self.undeclared.forget(record);
             tracing::info!(owner, record = %id, "destroyed a record");
         }
         Ok(())
     }
 
+    /// Deletes documents from the vault. Unless that is urgent, their wipe may be delayed.
+    pub(super) fn erase_documents(
+        &self,
+        versions: &[Hash],
+        is_urgent: bool,
+    ) -> Result<(), NodeError> {
+        let result = if is_urgent {
+            self.vault.erase_all(versions)
+        } else {
+            self.vault.erase_expired(versions)
+        };
+        result.map(drop).map_err(vault_error)
+    }
+
     /// Returns the time of this node's erasure declaration for a record, if the ledger has one.
-    fn declared_ms(
+    pub(super) fn declared_ms(
         &self,
         ledger: &LedgerState,
         record: &RecordRef,
@@ -159,60 +182,5 @@ impl Custody<'_> {
         let own_declaration =
             declarations.into_iter().find(|it| it.holder == *self.member && it.node == self.node);
         Ok(own_declaration.map(|it| it.declared_ms))
-    }
-
-    /// Removes the keys and search tokens of erased records from the vault's files.
-    pub(in super::super) fn wipe(&self) -> Result<(), NodeError> {
-        self.vault.wipe().map_err(|error| {
-            if !matches!(error, VaultError::Full) {
-                self.metrics.raise_alarm("vault");
-            }
-            vault_error(error)
-        })
-    }
-
-    /// Carries out the erasures that are due, and wipes the vault. Then passes each outstanding
-    /// declaration to `declare`, as a method of the contract `agreements` and its arguments.
-    pub(in super::super) fn erase_and_declare(
-        &self,
-        mut declare: impl FnMut(&str, Vec<u8>),
-    ) -> Result<(), NodeError> {
-        let ledger = LedgerState::newest(self.ledger)?;
-        self.erase_expired(&ledger)?;
-        let mut undeclared = self.vault.undeclared_erasures().map_err(vault_error)?;
-        undeclared.truncate(DECLARATION_BATCH);
-        // Erase any versions of these records that a crash left behind.
-        let records: Vec<RecordRef> = undeclared.iter().map(|(record, _)| record.clone()).collect();
-        self.erase(&ledger, &records)?;
-        let replaced = self.replaced_versions.undeclared(DECLARATION_BATCH);
-        let mut orders = Vec::new();
-        if !replaced.is_empty() {
-            orders = self.carry_out_erasure_orders(
-                &AgreementView::newest(self.ledger, self.member)?,
-                replaced,
-            )?;
-        }
-        self.wipe()?;
-        // While a backup is running, its copy of the vault may still contain the erased keys, so
-        // declare nothing yet.
-        if vault_copy::exists(self.vault) {
-            return Ok(());
-        }
-        for order in orders {
-            let declaration = ReplacedDestroyed::new(order, self.member.clone(), self.node);
-            declare(ReplacedDestroyed::METHOD, cbor::encode(&declaration));
-        }
-        for (record, previous_declared_ms) in undeclared {
-            let declared_ms = self.declared_ms(&ledger, &record)?;
-            // A record can be erased more than once, so the ledger may still hold the declaration
-            // of an earlier erasure. Its time is `previous_declared_ms`. Only a declaration with
-            // another time belongs to this erasure.
-            if declared_ms.is_some() && declared_ms != previous_declared_ms {
-                self.vault.remove_declared_erasure(&record).map_err(vault_error)?;
-            } else {
-                declare("destroyed", cbor::encode(&Destroyed { record, node: self.node }));
-            }
-        }
-        Ok(())
     }
 }

@@ -7,7 +7,7 @@
 //! a node stores nothing about an order. After a restart or a restore, the node's first scan of the
 //! ledger finishes the outstanding erasures and declarations.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use parking_lot::Mutex;
 use precinto_ports::NodeError;
@@ -47,7 +47,16 @@ pub(in crate::node) struct ReplacedVersions {
     /// are protected from erasure.
     corrections: Mutex<VecDeque<Correction>>,
     /// Records whose erasure order this node has carried out, but not yet declared.
-    undeclared: Mutex<BTreeSet<RecordRef>>,
+    undeclared: Mutex<BTreeMap<RecordRef, ExecutedOrder>>,
+}
+
+/// An erasure order that this node has carried out.
+#[derive(Clone, Copy)]
+struct ExecutedOrder {
+    /// The order's [`EraseReplaced::before`].
+    before: u32,
+    /// The vault's count of erasures once the versions were gone.
+    erasure_count: u64,
 }
 
 impl ReplacedVersions {
@@ -63,7 +72,7 @@ impl ReplacedVersions {
 
     /// Returns up to `limit` records whose declaration is outstanding.
     pub(super) fn undeclared(&self, limit: usize) -> Vec<RecordRef> {
-        self.undeclared.lock().iter().take(limit).cloned().collect()
+        self.undeclared.lock().keys().take(limit).cloned().collect()
     }
 }
 
@@ -83,8 +92,12 @@ impl Custody<'_> {
         let record = RecordKey::of(newest).into_record_ref(record_type);
         let is_own = newest.member == *self.member;
         let order = agreement_view.ledger.erase_replaced_order(&record)?;
-        let may_expire = !is_own
+        let has_agreed_period = !is_own
             && agreement_view.agreements.as_signed().iter().any(|it| it.terms.keep_days.is_some());
+        // Only operator details can have a current version after expired ones.
+        let may_expire = has_agreed_period
+            || (record_type == RecordType::Aeo
+                && agreement_view.ledger.last_cutoff(&record.owner, record_type)?.is_some());
         if order.is_none() && !may_expire {
             return Ok(false);
         }
@@ -103,19 +116,26 @@ impl Custody<'_> {
             };
             to_erase.extend(must_erase.then_some(*commitment));
         }
-        if order.is_none() && !stored_versions.is_empty() && to_erase.len() == stored_versions.len()
-        {
+        let has_only_expired = !to_erase.is_empty() && to_erase.len() == stored_versions.len();
+        if order.is_none() && has_agreed_period && has_only_expired {
             return Ok(true);
         }
         if !to_erase.is_empty() {
-            self.vault.erase_all(&to_erase).map_err(vault_error)?;
+            self.erase_documents(&to_erase, order.is_some())?;
             tracing::info!(owner = record.owner, record = %record.id, "erased replaced versions of a record");
         }
         if let Some(order) = order
             && (is_own || agreement_view.last_signed_with(&record.owner, record_type).is_some())
             && !self.has_declared(&agreement_view.ledger, &order)?
         {
-            self.replaced_versions.undeclared.lock().insert(record);
+            let mut undeclared = self.replaced_versions.undeclared.lock();
+            let is_new = undeclared.get(&record).is_none_or(|it| it.before != order.before);
+            if is_new || !to_erase.is_empty() {
+                let erasure_count = self.vault.erasure_count();
+                undeclared.insert(record, ExecutedOrder { before: order.before, erasure_count });
+                // The versions may have expired before the order, and still await their wipe.
+                self.vault.hasten_wipe();
+            }
         }
         Ok(false)
     }
@@ -135,7 +155,11 @@ impl Custody<'_> {
 
     /// Whether a document of this member can never become a version. An example is the second copy
     /// of a document that was submitted twice.
-    fn is_abandoned_draft(&self, record: &RecordRef, commitment: &Hash) -> Result<bool, NodeError> {
+    pub(super) fn is_abandoned_draft(
+        &self,
+        record: &RecordRef,
+        commitment: &Hash,
+    ) -> Result<bool, NodeError> {
         let proposal = self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?;
         let replaced_number = self
             .replaced_versions
@@ -162,22 +186,25 @@ impl Custody<'_> {
     }
 
     /// Carries out the erasure orders for `records`. Returns the orders that this node has not
-    /// declared yet.
+    /// declared yet, each with the number of erasures that a wipe must cover first.
     pub(super) fn carry_out_erasure_orders(
         &self,
         agreement_view: &AgreementView,
         records: Vec<RecordRef>,
-    ) -> Result<Vec<EraseReplaced>, NodeError> {
+    ) -> Result<Vec<(EraseReplaced, u64)>, NodeError> {
         let mut orders = Vec::new();
         for record in records {
             let order = agreement_view.ledger.erase_replaced_order(&record)?;
             let Some((order, newest)) = order.zip(agreement_view.version(&record)?) else {
                 continue;
             };
-            self.replaced_versions.undeclared.lock().remove(&record);
-            // This marks the record as undeclared again, unless its declaration is on the ledger.
             self.erase_replaced(agreement_view, (record.record_type, &newest))?;
-            orders.extend((!self.has_declared(&agreement_view.ledger, &order)?).then_some(order));
+            let is_declared = self.has_declared(&agreement_view.ledger, &order)?;
+            let mut undeclared = self.replaced_versions.undeclared.lock();
+            if is_declared {
+                undeclared.remove(&record);
+            }
+            orders.extend(undeclared.get(&record).map(|it| (order, it.erasure_count)));
         }
         Ok(orders)
     }

@@ -10,7 +10,7 @@ use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::RecordRef,
     identity::MemberId,
-    records::{RecordId, Version},
+    records::{RecordId, Version, WithdrawalReason},
 };
 use precinto_records::{Facts, NOTARIZED_TYPES, RecordType};
 use precinto_storage::Position;
@@ -156,6 +156,22 @@ impl Custody<'_> {
         let mut to_erase = Vec::new();
         let mut plan_fetch_or_erasure =
             |record_type, version: Version<Facts>, missing: &mut MissingRecords| {
+                let newest = (record_type, &version);
+                self.clear_stale_lost_mark(&agreement_view.ledger, newest);
+                if version.withdrawn == Some(WithdrawalReason::Rights) {
+                    // The record may have expired already, and still await its wipe.
+                    self.vault.hasten_wipe();
+                    self.undeclared.forget(&RecordKey::of(&version).into_record_ref(record_type));
+                }
+                match self.erase_if_expired(&agreement_view, newest, is_full_scan) {
+                    Ok(false) => {}
+                    Ok(true) => return Ok(()),
+                    // A later scan retries the erasure. Other records must not wait for it.
+                    Err(error) => {
+                        tracing::error!(%error, record = %version.id, "failed to erase an expired record");
+                        return Ok(());
+                    }
+                }
                 self.plan_fetch_or_erasure(
                     &agreement_view,
                     record_type,
@@ -187,7 +203,7 @@ impl Custody<'_> {
                 plan_fetch_or_erasure(record_type, version, &mut missing)
             })?;
         }
-        if let Err(error) = self.erase(&agreement_view.ledger, &to_erase) {
+        if let Err(error) = self.erase(&agreement_view, &to_erase) {
             // A later scan retries the erasure. Fetching must not wait for it.
             tracing::error!(%error, "failed to erase records");
         }
@@ -235,7 +251,6 @@ impl Custody<'_> {
         watched_details: &mut WatchedDetails,
         (missing, to_erase): (&mut MissingRecords, &mut Vec<RecordRef>),
     ) -> Result<(), NodeError> {
-        self.clear_stale_lost_mark(record_type, version);
         // This member's records can only be fetched from another of its nodes. If the member has no
         // other node, a record at version 1 needs no action: it cannot be fetched, and it has no
         // replaced version to erase.
@@ -291,15 +306,17 @@ impl Custody<'_> {
         Ok(())
     }
 
-    /// Removes the lost mark from a record that was filed again or withdrawn.
+    /// Removes the lost mark from a record that was filed again, was withdrawn, or has expired.
     pub(in super::super) fn clear_stale_lost_mark(
         &self,
-        record_type: RecordType,
-        newest: &Version<Facts>,
+        ledger: &LedgerState,
+        (record_type, newest): (RecordType, &Version<Facts>),
     ) {
         let record = RecordKey::of(newest).into_record_ref(record_type);
         let result = self.vault.unmark_lost(&record, |lost_commitment| {
-            *lost_commitment != newest.commitment || newest.withdrawn.is_some()
+            *lost_commitment != newest.commitment
+                || newest.withdrawn.is_some()
+                || ledger.has_expired(self.member, (record_type, newest)).is_ok_and(|it| it)
         });
         if let Err(error) = result {
             tracing::error!(%error, record = %record.id, "failed to remove the mark of a lost record");

@@ -2,7 +2,10 @@
 
 mod agreements;
 mod erasure;
+mod expiry;
+mod expiry_property;
 mod replaced;
 mod scan;
 mod states;
+mod wipes;
 mod world;

@@ -1,12 +1,12 @@
 //! The erasure of whole records, and its declaration.
 
-use std::fs;
+use std::{fs, time::Instant};
 
 use precinto_exchange::Entry;
 use precinto_protocol::records::{Version, WithdrawalReason};
 use precinto_records::Facts;
 
-use super::world::*;
+use super::{super::WipeSchedule, world::*};
 use crate::vault_copy::{CONTENT, COPY_DIRECTORY};
 
 fn store_expired(world: &World, version: &Version<Facts>) {
@@ -78,7 +78,7 @@ fn a_node_that_held_no_copy_declares_nothing() {
     let mut world = World::new(&[]);
     let absent = world.file(PARTNER, RESULT, 1);
     let held = world.held_result(PARTNER, 1);
-    world.custody().erase(&world.view().ledger, &[&absent, &held].map(record_of)).unwrap();
+    world.custody().erase(&world.view(), &[&absent, &held].map(record_of)).unwrap();
     assert_eq!(world.erase_and_declare(), [Declared::Record(record_of(&held))]);
 }
 
@@ -96,25 +96,11 @@ fn a_declaration_follows_the_wipe_and_waits_for_a_running_backup() {
     let mut world = World::new(&[]);
     let version = world.file(PARTNER, RESULT, 1);
     store_expired(&world, &version);
-    let has_traces = || {
-        let mut directories = vec![world.vault.directory().to_owned()];
-        let mut content = Vec::new();
-        while let Some(directory) = directories.pop() {
-            for path in fs::read_dir(directory).unwrap().map(|it| it.unwrap().path()) {
-                if path.is_dir() {
-                    directories.push(path);
-                } else if path.extension().is_some_and(|it| it == "log") {
-                    content.extend(fs::read(path).unwrap_or_default());
-                }
-            }
-        }
-        content.windows(32).any(|it| it == version.commitment.as_bytes())
-    };
-    assert!(has_traces(), "the write-ahead log has the copy's key");
+    assert!(world.has_traces(&version), "the write-ahead log has the copy's key");
     let backup = world.vault.directory().join(COPY_DIRECTORY).join(CONTENT);
     fs::create_dir_all(&backup).unwrap();
     assert_eq!(world.erase_and_declare(), []);
-    assert!(!has_traces());
+    assert!(!world.has_traces(&version));
     fs::remove_dir(backup).unwrap();
     assert_eq!(world.erase_and_declare(), [Declared::Record(record_of(&version))]);
 }
@@ -125,7 +111,8 @@ fn a_failed_wipe_raises_an_alarm_and_nothing_is_declared() {
     let version = world.file(PARTNER, RESULT, 1);
     store_expired(&world, &version);
     fs::remove_dir_all(world.vault.directory()).unwrap();
-    let result = world.custody().erase_and_declare(|method, _| panic!("called {method}"));
+    let schedule = &mut WipeSchedule::new(Instant::now());
+    let result = world.custody().erase_and_declare(schedule, |method, _| panic!("called {method}"));
     assert!(result.is_err());
     assert_eq!(world.metrics.alarms.with_label_values(&["vault"]).get(), 1);
 }

@@ -1,7 +1,10 @@
 //! A node of Uruguay, and a ledger whose state the tests write directly.
 
-use std::{collections::BTreeMap, sync::Arc};
+mod retention;
 
+use std::{collections::BTreeMap, fs, sync::Arc, time::Instant};
+
+use precinto_contract::testing::{MockLedger, signer};
 use precinto_core::{EventRecord, LedgerCell};
 use precinto_exchange::{Entry, Opening, Vault, VersionRef};
 use precinto_protocol::{
@@ -9,14 +12,17 @@ use precinto_protocol::{
     agreements::{
         self, Agreement, Destroyed, Destruction, EraseCopies, EraseReplaced, Party, Purpose,
         RecordRef, ReplacedDestroyed, Share, Terms,
+        retention::{DECLARE, ExpiryDeclaration},
     },
     cbor,
+    documents::DocumentKind,
     hash::{Hash, sha256},
     identity::{MemberId, NodeId},
     log::{Frontier, leaf_hash},
     outcome::Event,
     records::{
-        self, ControlFacts, DetailFacts, Finding, Month, RecordId, Version, WithdrawalReason,
+        self, ControlFacts, DetailFacts, DocumentFacts, Finding, Month, RecordId, Version,
+        WithdrawalReason,
     },
     registry::{ContractEntry, Node, NodeRole, RegistryKey},
     state::{RecordLogEntry, StateKey},
@@ -38,7 +44,10 @@ use crate::node::{
         cursor::RecordKey,
         exchange::{
             AgreementView, EventReader,
-            custody::{Custody, ReplacedVersions, WatchedDetails, scan::ScanResult},
+            custody::{
+                Custody, ReplacedVersions, Sweeps, UndeclaredErasures, WatchedDetails,
+                WipeSchedule, scan::ScanResult,
+            },
         },
         ledger_state::contract_of,
     },
@@ -51,6 +60,7 @@ pub(super) const THIRD: &str = "pe";
 pub(super) const NODE: NodeId = 1;
 pub(super) const RESULT: RecordType = RecordType::ControlResult;
 pub(super) const DETAILS: RecordType = RecordType::Aeo;
+pub(super) const DOCUMENT: RecordType = RecordType::Document;
 
 pub(super) fn days_ago(days: u64) -> u64 {
     wall_clock_ms() - days * DAY_MS
@@ -96,8 +106,17 @@ pub(super) fn recognition() -> Agreement {
     agreement
 }
 
+pub(super) fn control_in(month: Month) -> Facts {
+    let finding = Finding::Conforming;
+    Facts::Control(ControlFacts { month, finding, chapter: 1, categories: Vec::new() })
+}
+
 pub(super) fn type_of(version: &Version<Facts>) -> RecordType {
-    if matches!(version.facts, Facts::Details(_)) { DETAILS } else { RESULT }
+    match version.facts {
+        Facts::Details(_) => DETAILS,
+        Facts::Document(_) => DOCUMENT,
+        _ => RESULT,
+    }
 }
 
 pub(super) fn record_of(version: &Version<Facts>) -> RecordRef {
@@ -141,6 +160,7 @@ pub(super) fn correction_of(version: &Version<Facts>) -> Version<Facts> {
 pub(super) enum Declared {
     Record(RecordRef),
     VersionsBefore(RecordRef, u32),
+    Cutoff(MemberId, RecordType, Month),
 }
 
 pub(super) struct World {
@@ -148,10 +168,19 @@ pub(super) struct World {
     pub replaced_versions: ReplacedVersions,
     pub delivery_changes: broadcast::Sender<Vec<RecordRef>>,
     pub watched: WatchedDetails,
-    member: MemberId,
+    pub member: MemberId,
+    pub node: NodeId,
+    /// The time of the next block; `None` for the wall clock's time.
+    pub time_ms: Option<u64>,
+    undeclared: UndeclaredErasures,
+    sweeps: Sweeps,
+    /// The real contract `agreements`, which executes the calls about retention periods.
+    contract: MockLedger,
+    /// All blocks, for another node to follow.
+    blocks: Vec<BlockBatch>,
     nodes: RegisteredNodes,
     storage: Ledger,
-    ledger: LedgerCell,
+    pub ledger: LedgerCell,
     events: EventReader,
     pub metrics: Arc<Metrics>,
     /// The history of each record, by its key.
@@ -160,15 +189,16 @@ pub(super) struct World {
     height: u64,
     /// The position at which the next scan starts.
     next: Position,
-    _directory: TempDir,
+    directory: TempDir,
 }
 
 fn identity() -> StorageIdentity {
     StorageIdentity { storage_id: [1; 16], node: NODE, genesis: Hash::ZERO }
 }
 
-fn contracts() -> [&'static str; 4] {
-    [agreements::CONTRACT, aeo::CONTRACT, contract_of(RESULT), contract_of(DETAILS)]
+fn contracts() -> [&'static str; 5] {
+    let [results, details, documents] = [RESULT, DETAILS, DOCUMENT].map(contract_of);
+    [agreements::CONTRACT, aeo::CONTRACT, results, details, documents]
 }
 
 fn contract_id(name: &str) -> u32 {
@@ -190,16 +220,22 @@ fn event(contract: &str, topic: &str, payload: Vec<u8>) -> Event {
 }
 
 impl World {
-    /// Creates a network in which each member has one node.
-    pub(super) fn new(agreements: &[Agreement]) -> World {
+    /// Creates a node whose ledger has no block yet.
+    fn empty(member: &str, node: NodeId) -> World {
         let storage = Ledger::create_in_memory(&MemoryDisk::new(), identity()).unwrap();
         let directory = tempfile::tempdir().unwrap();
-        let mut world = World {
+        World {
             vault: Vault::open(directory.path(), &[7; 32]).unwrap(),
             replaced_versions: ReplacedVersions::default(),
             delivery_changes: broadcast::Sender::new(16),
             watched: WatchedDetails::default(),
-            member: OWN.into(),
+            member: member.into(),
+            node,
+            time_ms: None,
+            undeclared: UndeclaredErasures::default(),
+            sweeps: Sweeps::default(),
+            contract: MockLedger::native::<agreements_contract::Agreements>(),
+            blocks: Vec::new(),
             nodes: watch::channel(Arc::default()).1,
             ledger: LedgerCell::new(storage.clone()),
             storage,
@@ -208,8 +244,13 @@ impl World {
             logs: BTreeMap::new(),
             height: 0,
             next: Position::default(),
-            _directory: directory,
-        };
+            directory,
+        }
+    }
+
+    /// Creates a network in which each member has one node.
+    pub(super) fn new(agreements: &[Agreement]) -> World {
+        let mut world = World::empty(OWN, NODE);
         world.register(&[(PARTNER, None), (THIRD, None)]);
         let entries = contracts().map(|name| {
             let id = contract_id(name);
@@ -227,6 +268,39 @@ impl World {
         agreements.iter().for_each(|it| world.agree(it));
         world.next = Position { height: world.height, index: 0 };
         world
+    }
+
+    /// Creates another registered node of this network, with an empty vault.
+    pub(super) fn peer(&self, node: NodeId) -> World {
+        let registered = self.nodes.borrow().iter().find(|it| it.id == node).cloned().unwrap();
+        let mut peer = World::empty(&registered.member, node);
+        peer.nodes = self.nodes.clone();
+        peer.follow(self);
+        peer.next = Position { height: peer.height, index: 0 };
+        peer
+    }
+
+    /// Commits the blocks that only `leader` has.
+    pub(super) fn follow(&mut self, leader: &World) {
+        for block in &leader.blocks[self.height as usize..] {
+            self.storage.commit_block(block).unwrap();
+        }
+        self.height = leader.height;
+    }
+
+    /// Drops all state in memory, and opens the vault again.
+    pub(super) fn restart(mut self) -> World {
+        drop(self.vault);
+        self.vault = Vault::open(self.directory.path(), &[7; 32]).unwrap();
+        self.replaced_versions = ReplacedVersions::default();
+        self.undeclared = UndeclaredErasures::default();
+        self.sweeps = Sweeps::default();
+        self.watched = WatchedDetails::default();
+        self
+    }
+
+    pub(super) fn now_ms(&self) -> u64 {
+        self.time_ms.unwrap_or_else(wall_clock_ms)
     }
 
     /// Replaces the nodes other than the one under test. Each has its member, and the time at which
@@ -249,7 +323,9 @@ impl World {
 
     pub(super) fn custody(&self) -> Custody<'_> {
         Custody {
-            node: NODE,
+            node: self.node,
+            undeclared: &self.undeclared,
+            sweeps: &self.sweeps,
             member: &self.member,
             nodes: &self.nodes,
             vault: &self.vault,
@@ -262,7 +338,7 @@ impl World {
     }
 
     pub(super) fn view(&self) -> AgreementView {
-        AgreementView::newest(&self.ledger, OWN).unwrap()
+        AgreementView::newest(&self.ledger, &self.member).unwrap()
     }
 
     fn commit(
@@ -281,7 +357,7 @@ impl World {
             raft_index: self.height,
             raft_term: 1,
             content_hash: Hash::ZERO,
-            time_ms: wall_clock_ms(),
+            time_ms: self.now_ms(),
             state_root: Hash::ZERO,
             log_size: frontier.size(),
             log_root: frontier.root(),
@@ -302,7 +378,9 @@ impl World {
             membership: Vec::new(),
         };
         self.storage.commit_block(&block).unwrap();
+        self.blocks.push(block);
         self.height += 1;
+        self.time_ms = self.time_ms.map(|it| it + 1);
     }
 
     /// Stores a value of the contract `agreements`, and announces it under `topic`.
@@ -343,6 +421,13 @@ impl World {
         self.announce(key, "agreements.signed", cbor::encode(agreement));
     }
 
+    fn append(&mut self, key: Vec<u8>, entry: Vec<u8>) -> RecordLogAppend {
+        let log = self.logs.entry(key.clone()).or_default();
+        let first_index = log.size();
+        log.append(leaf_hash(&entry));
+        RecordLogAppend { key, first_index, entries: vec![entry], commitment: cbor::encode(log) }
+    }
+
     /// Records a version, which becomes the newest of its record.
     pub(super) fn record(&mut self, version: Version<Facts>) -> Version<Facts> {
         let contract = contract_of(type_of(&version));
@@ -356,15 +441,7 @@ impl World {
             member: version.member.clone(),
             payload: payload.clone(),
         });
-        let log = self.logs.entry(key(records::HISTORY)).or_default();
-        let first_index = log.size();
-        log.append(leaf_hash(&entry));
-        let append = RecordLogAppend {
-            key: key(records::HISTORY),
-            first_index,
-            entries: vec![entry],
-            commitment: cbor::encode(log),
-        };
+        let append = self.append(key(records::HISTORY), entry);
         let event = event(contract, "recorded", payload.clone());
         self.commit(vec![(key(records::RECORD), payload)], Some(append), Some(event));
         version
@@ -379,13 +456,18 @@ impl World {
     ) -> Version<Facts> {
         let facts = match record_type {
             DETAILS => Facts::Details(DetailFacts { number: "1".into() }),
-            _ => Facts::Control(ControlFacts {
-                month: Month::FIRST,
-                finding: Finding::Conforming,
-                chapter: 1,
-                categories: Vec::new(),
-            }),
+            DOCUMENT => Facts::Document(DocumentFacts { kind: DocumentKind::AtaCarnet }),
+            _ => control_in(Month::FIRST),
         };
+        self.file_facts(owner, (record_type, facts), recorded_ms)
+    }
+
+    pub(super) fn file_facts(
+        &mut self,
+        owner: &str,
+        (record_type, facts): (RecordType, Facts),
+        recorded_ms: u64,
+    ) -> Version<Facts> {
         let id = RecordId(u128::from(self.height).to_be_bytes());
         self.record(Version {
             member: owner.into(),
@@ -422,21 +504,32 @@ impl World {
         reason: WithdrawalReason,
     ) -> Version<Facts> {
         let commitment = version.commitment;
-        self.record(Version { commitment, withdrawn: Some(reason), ..correction_of(version) })
+        let recorded_ms = self.now_ms();
+        self.record(Version {
+            commitment,
+            withdrawn: Some(reason),
+            recorded_ms,
+            ..correction_of(version)
+        })
     }
 
     /// Records the partner's authorization, to which all details belong.
     pub(super) fn authorize(&mut self, consent: bool) {
+        self.change_authorization(|it| it.terms.consent = consent);
+    }
+
+    /// Records a new state of that authorization, which differs from an endless one by `change`.
+    pub(super) fn change_authorization(&mut self, change: impl FnOnce(&mut Authorization)) {
         let operator = Hash([3; 32]);
         let terms = aeo::Terms {
             types: vec![AeoType::S],
             roles: Vec::new(),
             valid_until: None,
-            consent,
+            consent: true,
             identifier: None,
             record: None,
         };
-        let authorization = Authorization {
+        let mut authorization = Authorization {
             operator,
             member: PARTNER.into(),
             number: "1".into(),
@@ -444,16 +537,37 @@ impl World {
             terms,
             status: AeoStatus::Valid,
             effective_ms: 0,
-            recorded_ms: 0,
+            recorded_ms: self.time_ms.unwrap_or(0),
             terms_ms: 0,
         };
+        change(&mut authorization);
         let member = PARTNER.as_bytes();
         let by_number = key(aeo::CONTRACT, &[aeo::NUMBER, member, b"1"]);
         let by_operator =
             key(aeo::CONTRACT, &[aeo::AUTHORIZATION, operator.as_bytes(), member, b"1"]);
         let writes =
             vec![(by_number, cbor::encode(&operator)), (by_operator, cbor::encode(&authorization))];
-        self.commit(writes, None, None);
+        let time_ms = authorization.recorded_ms;
+        let transition = aeo::Transition {
+            action: aeo::Action::Amend,
+            effective_ms: authorization.effective_ms,
+            class: None,
+            reference: String::new(),
+            proposed_by: None,
+            by: aeo::Person::of(&signer(PARTNER, &[])),
+            authorization,
+        };
+        let entry = cbor::encode(&RecordLogEntry {
+            height: self.height,
+            index: 0,
+            time_ms,
+            transaction: Hash::ZERO,
+            member: PARTNER.into(),
+            payload: cbor::encode(&transition),
+        });
+        let history = key(aeo::CONTRACT, &[aeo::HISTORY, operator.as_bytes(), member, b"1"]);
+        let append = self.append(history, entry);
+        self.commit(writes, Some(append), None);
     }
 
     /// Records the owner's order to erase the versions before `newest`.
@@ -529,19 +643,49 @@ impl World {
 
     /// Runs one round of erasures, and returns the declarations that the node would submit.
     pub(super) fn erase_and_declare(&self) -> Vec<Declared> {
+        self.erase_and_declare_with(&mut WipeSchedule::new(Instant::now()))
+    }
+
+    pub(super) fn erase_and_declare_with(&self, schedule: &mut WipeSchedule) -> Vec<Declared> {
         let mut declared = Vec::new();
+        let this_node = (self.member.clone(), self.node);
         let declare = |method: &str, args: Vec<u8>| {
-            declared.push(if method == ReplacedDestroyed::METHOD {
-                let ReplacedDestroyed { declaration, before, .. } = cbor::decode(&args).unwrap();
-                assert_eq!((&*declaration.holder, declaration.node), (OWN, NODE));
-                Declared::VersionsBefore(declaration.record, before)
-            } else {
-                let Destroyed { record, node } = cbor::decode(&args).unwrap();
-                assert_eq!((method, node), ("destroyed", NODE));
-                Declared::Record(record)
+            declared.push(match method {
+                ReplacedDestroyed::METHOD => {
+                    let ReplacedDestroyed { declaration, before, .. } =
+                        cbor::decode(&args).unwrap();
+                    assert_eq!((declaration.holder, declaration.node), this_node);
+                    Declared::VersionsBefore(declaration.record, before)
+                }
+                DECLARE => {
+                    let it: ExpiryDeclaration = cbor::decode(&args).unwrap();
+                    assert_eq!((it.holder, it.node), this_node);
+                    Declared::Cutoff(it.owner, it.record_type, it.cutoff)
+                }
+                _ => {
+                    let Destroyed { record, node } = cbor::decode(&args).unwrap();
+                    assert_eq!((method, node), ("destroyed", self.node));
+                    Declared::Record(record)
+                }
             });
         };
-        self.custody().erase_and_declare(declare).unwrap();
+        self.custody().erase_and_declare(schedule, declare).unwrap();
         declared
+    }
+
+    /// Whether the vault's write-ahead log still has the key of a version.
+    pub(super) fn has_traces(&self, version: &Version<Facts>) -> bool {
+        let mut directories = vec![self.vault.directory().to_owned()];
+        let mut content = Vec::new();
+        while let Some(directory) = directories.pop() {
+            for path in fs::read_dir(directory).unwrap().map(|it| it.unwrap().path()) {
+                if path.is_dir() {
+                    directories.push(path);
+                } else if path.extension().is_some_and(|it| it == "log") {
+                    content.extend(fs::read(path).unwrap_or_default());
+                }
+            }
+        }
+        content.windows(32).any(|it| it == version.commitment.as_bytes())
     }
 }
