@@ -24,6 +24,7 @@ mod dataset;
 mod drive;
 mod etcd;
 mod exchange;
+mod expiry;
 mod explorer;
 mod failover;
 mod feed;
@@ -145,6 +146,12 @@ enum Command {
         /// Also measure the pauses after routine events, which change the network
         #[arg(long)]
         pauses: bool,
+    },
+    /// Measure the expiry of half of a node's control results, and the pauses meanwhile; needs `cc`
+    Expiry {
+        /// Control results of both members together
+        #[arg(long, default_value_t = 200_000, value_parser = clap::value_parser!(u32).range(10_000..))]
+        results: u32,
     },
     /// Measure an etcd cluster of three members: Raft with fsync, but without signatures
     Etcd {
@@ -325,6 +332,7 @@ async fn main() -> anyhow::Result<()> {
         Command::Restart { directory, pauses } => {
             serde_json::to_value(restart::of_kept(directory, *pauses).await?)?
         }
+        Command::Expiry { results } => expiry::measure(*results as usize).await?,
         Command::Recall => serde_json::to_value(analytics::recall_of_seeds().await?)?,
         Command::Etcd { quick } => serde_json::to_value(etcd::measure(*quick).await?)?,
         Command::Members { quick } => serde_json::to_value(members::measure(*quick).await?)?,

@@ -31,7 +31,8 @@ const WATCH_PER_RESULT: Duration = Duration::from_micros(55);
 
 const DAY_MS: u64 = 24 * 3600 * 1000;
 
-struct Clients<'a> {
+/// The clients that score and check at the first node.
+pub(crate) struct Clients<'a> {
     client: Client,
     probe: &'a Probe,
     check: ListCheck,
@@ -54,12 +55,31 @@ async fn longest_pause(is_finished: &Cell<bool>, request: impl AsyncFn() -> bool
     longest.as_secs_f64()
 }
 
-impl Clients<'_> {
+impl<'a> Clients<'a> {
+    /// Waits until the first node, whose model must be active, scores and checks.
+    pub(crate) async fn connect(
+        network: &Network,
+        probe: &'a Probe,
+    ) -> anyhow::Result<Clients<'a>> {
+        let declaration: Value = serde_json::from_str(&probe.declaration)?;
+        let operator = &declaration["operators"][0];
+        let firm = operator["scheme"].as_str().zip(operator["value"].as_str());
+        let (scheme, identifier) = firm.context("the declaration names no firm")?;
+        let mut check = ListCheck::default();
+        check.entries = vec![format!("{scheme} {identifier}")];
+        check.findings = true;
+        let clients = Clients { client: network.client(NODES[0]), probe, check };
+        probe.scores(&clients.client).await?;
+        until("the node checks", Instant::now(), async || clients.checks().await).await?;
+        Ok(clients)
+    }
+
     async fn checks(&self) -> bool {
         self.client.aeo_check(&self.check).await.is_ok()
     }
 
-    async fn watch(
+    /// Returns the longest pauses during an event, and for a while after it.
+    pub(crate) async fn watch(
         &self,
         event: impl Future<Output = anyhow::Result<()>>,
     ) -> anyhow::Result<Pause> {
@@ -95,16 +115,7 @@ async fn run(network: &Network, node: u64, account: &str, line: &str) -> anyhow:
 /// nodes' clocks are a day ahead afterwards.
 pub(crate) async fn measure(network: &Network, probe: &Probe) -> anyhow::Result<Pauses> {
     let [own, partner] = NODES;
-    let declaration: Value = serde_json::from_str(&probe.declaration)?;
-    let operator = &declaration["operators"][0];
-    let firm = operator["scheme"].as_str().zip(operator["value"].as_str());
-    let (scheme, identifier) = firm.context("the declaration names no firm")?;
-    let mut check = ListCheck::default();
-    check.entries = vec![format!("{scheme} {identifier}")];
-    check.findings = true;
-    let clients = Clients { client: network.client(own), probe, check };
-    probe.scores(&clients.client).await?;
-    until("the node checks", Instant::now(), async || clients.checks().await).await?;
+    let clients = Clients::connect(network, probe).await?;
 
     // The height makes the names differ from those of an earlier run on a kept network.
     let height = network.status(own).await.as_of.height;
@@ -114,7 +125,7 @@ pub(crate) async fn measure(network: &Network, probe: &Probe) -> anyhow::Result<
     let publish = format!("table publish {} {table} --from {}", file.display(), in_days(0));
     let rates = clients.watch(run(network, own, "officer", &publish)).await?;
 
-    let identifiers = format!("aeo LIST0 {scheme} {identifier}");
+    let identifiers = format!("aeo LIST0 {}", clients.check.entries[0]);
     let declare = format!("aeo alias declare {identifiers} --mode common");
     let alias = clients.watch(run(network, own, "officer", &declare)).await?;
 
@@ -148,7 +159,7 @@ pub(crate) async fn measure(network: &Network, probe: &Probe) -> anyhow::Result<
     Ok(Pauses { rates, alias, agreement, midnight })
 }
 
-fn now_ms() -> anyhow::Result<u64> {
+pub(crate) fn now_ms() -> anyhow::Result<u64> {
     Ok(UNIX_EPOCH.elapsed()?.as_millis() as u64)
 }
 

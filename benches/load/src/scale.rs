@@ -53,7 +53,7 @@ pub(crate) async fn measure(results: usize, keep: Option<&Path>) -> anyhow::Resu
 
 /// Measures a network whose two members have `each` results.
 async fn run(each: usize, keep: Option<&Path>) -> anyhow::Result<ScaleRun> {
-    let mut network = start().await?;
+    let mut network = start(&[]).await?;
     let node = NODES[0];
     let client = network.client(NODES[0]);
     let directory = network.node(node).directory().to_owned();
@@ -62,24 +62,8 @@ async fn run(each: usize, keep: Option<&Path>) -> anyhow::Result<ScaleRun> {
     fs::write(&list, lists::csv(1))?;
     lists::seconds(lists::command(&network, &["aeo", "import"], Some(&list))).await?;
 
-    let samples = try_join_all(NODES.map(|node| sample(&network, node, each))).await?;
-    let read = |it: &PathBuf| fs::read_to_string(it.join("control-results.jsonl"));
-    let texts = samples.iter().map(read).collect::<Result<Vec<_>, _>>()?;
-    let first: Value = serde_json::from_str(texts[1].lines().next().context("no result")?)?;
-    let reference = first["reference"].as_str().context("a result has no reference")?;
-    let declaration = fs::read_to_string(samples[0].join("declarations.jsonl"))?;
-    let declaration = declaration.lines().next().context("no declaration")?.into();
-    let probe = Probe { each, reference: reference.into(), declaration };
-    samples.iter().try_for_each(fs::remove_dir_all)?;
-
-    let began = Instant::now();
-    let file = async |(node, text): (u64, &String)| {
-        exchange::file(&network.client(node), &text.lines().collect::<Vec<_>>()).await
-    };
-    try_join_all(NODES.into_iter().zip(&texts).map(file)).await?;
-    drop(texts);
-    run.filing_s =
-        until("all results are delivered", began, async || has_all(&client, each).await).await?;
+    let probe;
+    (probe, run.filing_s) = fill(&network, each).await?;
     (run.export_s, _) = process::watch(lists::command(&network, &lists::EXPORT, None)).await?;
     print_progress(format_args!("{run:.1?}"))?;
     (run.training_s, run.training_bytes) =
@@ -108,12 +92,38 @@ async fn run(each: usize, keep: Option<&Path>) -> anyhow::Result<ScaleRun> {
     Ok(run)
 }
 
-async fn start() -> anyhow::Result<Network> {
+/// Files `each` results at both members. Also returns the seconds until all are delivered.
+pub(crate) async fn fill(network: &Network, each: usize) -> anyhow::Result<(Probe, f64)> {
+    let samples = try_join_all(NODES.map(|node| sample(network, node, each))).await?;
+    let read = |it: &PathBuf| fs::read_to_string(it.join("control-results.jsonl"));
+    let texts = samples.iter().map(read).collect::<Result<Vec<_>, _>>()?;
+    let first: Value = serde_json::from_str(texts[1].lines().next().context("no result")?)?;
+    let reference = first["reference"].as_str().context("a result has no reference")?;
+    let declaration = fs::read_to_string(samples[0].join("declarations.jsonl"))?;
+    let declaration = declaration.lines().next().context("no declaration")?.into();
+    let probe = Probe { each, reference: reference.into(), declaration };
+    samples.iter().try_for_each(fs::remove_dir_all)?;
+
+    let began = Instant::now();
+    let file = async |(node, text): (u64, &String)| {
+        exchange::file(&network.client(node), &text.lines().collect::<Vec<_>>()).await
+    };
+    try_join_all(NODES.into_iter().zip(&texts).map(file)).await?;
+    drop(texts);
+    let client = network.client(NODES[0]);
+    let seconds =
+        until("all results are delivered", began, async || has_all(&client, each).await).await?;
+    Ok((probe, seconds))
+}
+
+/// Starts two members that share their control results.
+pub(crate) async fn start(environment: &[(&str, &str)]) -> anyhow::Result<Network> {
     let shipped = fs::read_to_string(network_configs().join("dev.toml"))?;
     let contracts = shipped.find("\n[contracts.").context("dev.toml has no contracts")?;
     let mut file = tempfile::Builder::new().suffix(".toml").tempfile()?;
     write!(file, "{MEMBERS}{}", &shipped[contracts..])?;
     let mut network = Network::make_of(&file.path().to_string_lossy()).await;
+    network.set_environment(environment);
     network.boot_all().await;
     network.pool("control-result", &NODES).await;
     Ok(network)
