@@ -168,4 +168,14 @@ story("an administrator manages an account, its token and a webhook", async ({ o
     await see(page.getByRole("row", { name: "Administrator" }), "No expiry");
     await inspect(page, "admin-keys");
   });
+
+  await step("a disabled account can be erased", async () => {
+    await page.getByRole("link", { name: "Accounts" }).click();
+    await press(row, "Disable");
+    await confirm("Disable");
+    await press(row, "Erase");
+    await see(dialog, "The audit trail keeps the name.");
+    await confirm("Erase");
+    await row.waitFor({ state: "detached" });
+  });
 });

@@ -52,6 +52,7 @@ story("members share under an agreement, check documents and read tables", async
   const chile = await open("cl-sna", "supervisor", "/sharing/propose");
   const peru = await open("pe-sunat", "supervisor", "/sharing/agreements");
   const officer = await open("cl-sna", "officer", "/documents");
+  const second = await open("cl-sna", "admin", "/favicon.svg");
 
   async function propose(name: string, option: () => Promise<unknown>): Promise<void> {
     await chile.getByLabel("Short name").fill(name);
@@ -101,13 +102,33 @@ story("members share under an agreement, check documents and read tables", async
     await confirm(chile, "Sign");
     await see(chile.getByRole("alert"), "You initialled this agreement.");
     await press(chile, "Cancel");
-    const second = await open("cl-sna", "admin", "/favicon.svg");
     await becomeSupervisor(second, "cl-sna");
     await second.goto(`/sharing/agreements/${id}-2`);
     await confirm(second, "Sign");
     await see(chile, "Awaiting signature by Peru.");
     await confirm(chile, "Leave");
     await see(chile, "Ended: Chile left the agreement.");
+  });
+
+  await step("a retention period needs two supervisors, and one can cancel it", async () => {
+    await follow(chile, "Sharing");
+    await follow(chile, "Retention");
+    await press(chile, "Change: Document contents");
+    await chile.getByLabel("Period in months").fill("1200");
+    await see(chile, "every node erases 0 records from before");
+    await inspect(chile, "retention-period");
+    await press(chile, "Propose the period");
+    await see(chile, "a retention period of 1,200 months awaits a second supervisor.");
+    await second.goto("/sharing/retention");
+    await press(second, "Review: Document contents");
+    await see(second, "every node erases 0 records from before");
+    await press(second, "Approve the period");
+    await see(chile, "a retention period of 1,200 months is approved.");
+    await inspect(chile, "retention");
+    await press(chile, "Change: Document contents");
+    await chile.getByLabel("Keep these records without a limit").check();
+    await press(chile, "Apply now");
+    await second.getByText("months is approved.").waitFor({ state: "detached" });
   });
 
   await step("deliveries and access reports are listed by partner", async () => {

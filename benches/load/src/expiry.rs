@@ -86,7 +86,8 @@ pub(crate) async fn measure(results: usize) -> anyhow::Result<Value> {
     Ok(json!({ "results": results, "expired": expiring, "expiry_s": expiry_s, "pause": pause }))
 }
 
-/// Compiles the library that shifts the wall clock of a package's build, which has no switch for it.
+/// Compiles the library that shifts the wall clock of a package's build, which has no switch for
+/// it.
 fn build_clock_library(directory: &Path) -> anyhow::Result<PathBuf> {
     fs::write(directory.join("clock.c"), include_str!("shifted_clock.c"))?;
     let mut compiler = Command::new("cc");

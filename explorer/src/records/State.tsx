@@ -76,7 +76,10 @@ function HolderStatus({ holder: { destroyed_ms, verified, replaced } }: HolderPr
  * The number of reads that a partner has reported for its copy, grouped by the readers' roles. `emptyText` is
  * shown if there are no reads.
  */
-export function HolderReads({ holder: { readers }, emptyText }: HolderProps & { emptyText: string }): ReactElement {
+export function HolderReads({
+  holder: { readers, missing_reports },
+  emptyText,
+}: HolderProps & { emptyText: string }): ReactElement {
   const t = useText("records");
   const c = useText("common");
   const counts = new Map<string, number>();
@@ -84,12 +87,13 @@ export function HolderReads({ holder: { readers }, emptyText }: HolderProps & { 
     const who = training ? t("purpose.risk-model-training") : roles.map((it) => c.code("accountRole", it)).join(", ");
     counts.set(who, (counts.get(who) ?? 0) + count);
   }
-  if (counts.size === 0) return <>{emptyText}</>;
+  if (counts.size === 0 && !missing_reports) return <>{emptyText}</>;
   return (
     <>
       {[...counts].map(([who, count]) => (
         <p key={who}>{t("readBy", { who, count })}</p>
       ))}
+      {missing_reports && <p>{t("readsIncomplete")}</p>}
     </>
   );
 }

@@ -21,7 +21,7 @@ export function Withdraw({ kind, record }: RecordProps): ReactElement {
   // The version of the record that the page showed when the dialog opened; undefined while the dialog is closed.
   const [baseVersion, setBaseVersion] = useState<number>();
   // Once a record is withdrawn, the only reason still available is `rights`, which erases the record.
-  const reasons = record.withdrawn ? ["rights"] : REASONS;
+  const reasons = (record.withdrawn ? ["rights"] : REASONS).filter((it) => it !== "rights" || !record.on_hold);
   const action = t(record.withdrawn ? "erase" : "withdraw");
   const draft = useDraft(`withdraw:${record.id}`, { reason: "" });
   async function submit(): Promise<void> {
@@ -40,9 +40,10 @@ export function Withdraw({ kind, record }: RecordProps): ReactElement {
   const title = `${action}: ${textAt(record.record as Json, "/reference") || `${record.id.slice(0, 8)}…`}`;
   return (
     <>
-      {record.withdrawn !== "rights" && record.state !== "expired" && hasAnyRole("supervisor") && (
-        <Button onClick={() => setBaseVersion(record.version)}>{action}</Button>
-      )}
+      {record.withdrawn !== "rights" &&
+        reasons.length > 0 &&
+        record.state !== "expired" &&
+        hasAnyRole("supervisor") && <Button onClick={() => setBaseVersion(record.version)}>{action}</Button>}
       {baseVersion !== undefined && (
         <FormDialog
           title={title}

@@ -161,6 +161,8 @@ pub struct Holder {
     /// The member's other nodes that might have copied the record from this holder, and that have
     /// reported neither a copy nor an erasure. Retired nodes are included.
     pub possible_copies: Vec<NodeId>,
+    /// Number of the holder's access reports that this node has requested in vain.
+    pub missing_reports: u64,
 }
 
 /// Reads of a record at another member's node.

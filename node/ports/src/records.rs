@@ -106,7 +106,8 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Returns this member's retention periods, one for each type, and then those of other members.
     fn retention_states(&self) -> PortFuture<'_, Vec<RetentionState>>;
 
-    /// Counts this member's records of a type by age. A count that takes long is reused for a while.
+    /// Counts this member's records of a type by age. A count that takes long is reused for a
+    /// while.
     fn record_ages(&self, record_type: RecordType) -> PortFuture<'_, Arc<RecordAges>>;
 
     /// Validates a change of a retention period or a hold. Returns the contract call to submit.

@@ -59,9 +59,9 @@ pub struct MentionsAnswer {
     #[serde(default)]
     #[schema(required = false)]
     pub watch_lists: Vec<MentioningWatchList>,
-    /// On the first page: this member's withholding decisions, on any firm, whose reference mentions
-    /// the person or firm. They are not part of the answer to the data subject. `ledger` has the
-    /// decisions on the firm itself.
+    /// On the first page: this member's withholding decisions, on any firm, whose reference
+    /// mentions the person or firm. They are not part of the answer to the data subject. `ledger`
+    /// has the decisions on the firm itself.
     #[serde(default)]
     #[schema(required = false)]
     pub grounds: Vec<MentioningGrounds>,

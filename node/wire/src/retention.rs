@@ -106,7 +106,7 @@ pub struct ExpiryPreview {
     pub cutoff: String,
     /// Number of records that would expire.
     pub expiring: u64,
-    /// Those records, by the year from which their period counts.
+    /// The expiring records, by the year from which their period counts.
     pub years: Vec<ExpiringYear>,
     /// Number of records that would stay only because they are held.
     pub held: u64,

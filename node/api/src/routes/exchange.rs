@@ -98,6 +98,7 @@ pub(super) fn holder_answer(holder: Holder) -> HolderAnswer {
         replaced_erasure,
         readers,
         possible_copies,
+        missing_reports,
     } = holder;
     let to_answer = |read_by: ReportedReads| {
         let ReportedReads { reads, until_ms, transaction } = read_by;
@@ -113,6 +114,7 @@ pub(super) fn holder_answer(holder: Holder) -> HolderAnswer {
         destroyed_ms,
         replaced: replaced_erasure,
         possible_copies,
+        missing_reports: Some(missing_reports).filter(|it| *it > 0),
         readers,
     }
 }

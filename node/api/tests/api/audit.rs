@@ -52,6 +52,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/proposals",
     "/v1/pseudonyms",
     "/v1/records/control-result/coverage",
+    "/v1/retention",
     "/v1/session",
     "/v1/sso",
     "/v1/status",

@@ -466,6 +466,7 @@ impl RecordsPort for FakeRecords {
     fn holders(&self, _: RecordType, _: RecordId) -> PortFuture<'_, Vec<Holder>> {
         let holder = Holder {
             possible_copies: Vec::new(),
+            missing_reports: 2,
             member: "br-rfb".into(),
             node: 2,
             agreement: "pool".into(),

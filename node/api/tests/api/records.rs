@@ -240,3 +240,10 @@ async fn only_supervisors_decline_a_colleagues_proposal_and_that_is_audited() {
     let own = propose(token["token"].as_str().unwrap()).await;
     assert_eq!(api.post_as(OFFICER, &decline, own).await.status.as_u16(), 204);
 }
+
+#[tokio::test]
+async fn a_holder_says_that_its_reads_may_be_incomplete() {
+    let path = format!("/v1/records/control-result/{}/holders", "ab".repeat(16));
+    let holders = api().get(&path).await.json();
+    assert_eq!(holders["holders"][0]["missing_reports"], 2, "{holders}");
+}

@@ -223,6 +223,9 @@ async fn an_erased_account_leaves_every_node_and_only_the_audit_trail_keeps_its_
         post(api, "/v1/users", Some(form.clone())).await.problem(400, "invalid-field");
     }
     assert_eq!(erase().await.json()["erased"], true, "a repetition succeeds");
-    let trail = first.call(Method::GET, AUDITOR, "/v1/audit/reads", None).await.json();
-    assert!(trail.to_string().contains("eva.vrunkel"), "{trail}");
+    let lines = crate::audit::trail(&first, "accounts", "account=adam", 4).await;
+    let erasure = lines
+        .iter()
+        .find(|it| it["asked"]["erase"] == true && it["asked"]["user"] == "eva.vrunkel");
+    assert!(erasure.is_some(), "{lines:?}");
 }

@@ -197,8 +197,8 @@ impl Vault {
         self.wipe_until(|_| false)
     }
 
-    /// Wipes as [`Vault::wipe`] does, but stops early after an urgent erasure, which this wipe would
-    /// delay without covering it.
+    /// Wipes as [`Vault::wipe`] does, but stops early after an urgent erasure, which this wipe
+    /// would delay without covering it.
     ///
     /// # Errors
     /// As [`Vault::wipe`].

@@ -188,8 +188,8 @@ impl MemberStore {
         self.merge(name, keys.iter().map(|key| Entry::new(key, None, time_ms)).collect())
     }
 
-    /// Removes a section with its file, and leaves no deletion markers. Each sibling must remove its
-    /// own copy.
+    /// Removes a section with its file, and leaves no deletion markers. Each sibling must remove
+    /// its own copy.
     pub(crate) fn remove_section(&self, name: &str) -> Result<(), StoreError> {
         let _guard = self.0.write_lock.lock();
         let path = self.0.directory.join(format!("{name}.json"));

@@ -1,4 +1,4 @@
-/** How long each member keeps its own records, and which nodes have erased the expired ones. */
+/** The members' retention periods for their own records, and the nodes that have erased the expired ones. */
 import { type ReactElement, useState } from "react";
 import { useSession } from "../../../api/session";
 import { ComingExpiries, type Period, PostponedExpiries, usePeriods, usePreviewText } from "../../../shared/retention";

@@ -122,6 +122,10 @@ fn delivery_items((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)
     for sibling in &holder.possible_copies {
         items.push(("possibly copied to".into(), format!("{member}, node {sibling}")));
     }
+    if holder.missing_reports > 0 {
+        let cause = format!("{member}, node {node}: some of its access reports are missing");
+        items.push(("possibly read at".into(), cause));
+    }
     for reader in readers {
         let reads = &reader.reads;
         let until = format_time(reader.until_ms);

@@ -74,6 +74,13 @@ pub(super) fn print(holders: &[HolderAnswer]) {
             "Node {node} of {member} may have a copy that it has not reported."
         ));
     }
+    for HolderAnswer { member, node, missing_reports, .. } in holders {
+        let Some(count) = missing_reports else { continue };
+        output::line(format_args!(
+            "The reads may be incomplete: this node lacks {} of node {node} of {member}. Another of your nodes may have more.",
+            output::count_with_noun(*count as usize, "access report")
+        ));
+    }
     if !reader_table.is_empty() {
         output::line(format_args!(""));
         output::table(&reader_table);

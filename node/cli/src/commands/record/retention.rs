@@ -153,6 +153,7 @@ fn print_request(period: &RetentionPeriod) {
     let Some(preview) = &period.preview else { return };
     let shortest = period.approved.as_ref().map(|it| it.months).or(period.months);
     let is_shorter = shortest.is_none_or(|it| preview.months < it);
+    output::line(format_args!("The present or approved period is: {}", length(shortest)));
     let need = match &period.proposed {
         _ if !is_shorter => "needs no approval",
         Some(proposed) if proposed.months == preview.months => "awaits a second supervisor",
@@ -183,7 +184,12 @@ fn print_details(periods: &[RetentionPeriod]) {
         ));
         print_postponement(period);
         if period.preview.is_some() && (period.approved.is_none() || period.postponed.is_some()) {
-            print_preview(period, period.preview.as_ref(), "At the next cutoff");
+            let lead = if period.postponed.is_some() {
+                "Once the obstacle is gone"
+            } else {
+                "At the next cutoff"
+            };
+            print_preview(period, period.preview.as_ref(), lead);
         }
         if let Some(approved) = &period.approved {
             let starts = output::time(approved.starts_ms.unwrap_or(0));
@@ -230,7 +236,7 @@ fn print_preview(period: &RetentionPeriod, preview: Option<&ExpiryPreview>, lead
     };
     let ExpiryPreview { cutoff, held, staying, expired, .. } = preview;
     output::line(format_args!(
-        "{lead}, on {} UTC, every node erases {} from before {cutoff}.",
+        "{lead}, on {} UTC at the earliest, every node erases {} from before {cutoff}.",
         &output::time(preview.due_ms)[..10],
         output::count_with_noun(preview.expiring as usize, "record"),
     ));

@@ -5,10 +5,10 @@
 //! To *reconsider* a record is to recompute its contribution to the value. This happens when the
 //! ledger has a new version of the record, when its document arrives, when its authorization
 //! changes, and at a time that the [`Tracker`] chooses. When an agreement changes, begins or ends,
-//! a pass covers the records whose [`terms`] have changed. After a cutoff, a pass covers the records
-//! of its owner and type. A daily pass over all records runs in the background. The work is split
-//! into short steps, so that readers get their turn, and a node can stop while it reads a large
-//! vault.
+//! a pass covers the records whose [`terms`] have changed. After a cutoff, a pass covers the
+//! records of its owner and type. A daily pass over all records runs in the background. The work is
+//! split into short steps, so that readers get their turn, and a node can stop while it reads a
+//! large vault.
 
 mod passes;
 mod terms;

@@ -327,8 +327,8 @@ class Comparison:
     """A valid document, compared with the versions of its record."""
 
     verdict: str
-    """`new`, `unchanged`, `correction`, `earlier` (it repeats a replaced version), `withdrawn`, or `expired`
-    (its retention period has ended).
+    """`new`, `unchanged`, `correction`, `earlier` (it repeats a replaced version), `withdrawn`, or
+    `expired` (its retention period has ended).
     """
     newest: int
     """Number of the newest version; 0 if the record is new."""

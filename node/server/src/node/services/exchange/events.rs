@@ -117,7 +117,8 @@ fn changes_agreements(event: &Event) -> bool {
         let proposal = cbor::decode::<ProposalEvent>(&event.payload);
         return proposal.is_ok_and(|it| it.status == ProposalStatus::Enacted);
     }
-    // Periods and holds take effect only through a cutoff, for which the tasks have their own steps.
+    // Periods and holds take effect only through a cutoff, for which the tasks have their own
+    // steps.
     if [PERIOD_TOPIC, HOLD_TOPIC, EXPIRED_TOPIC, DECLARED_TOPIC].contains(&&*event.topic) {
         return false;
     }

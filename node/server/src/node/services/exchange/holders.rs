@@ -166,7 +166,9 @@ impl Exchange {
         let holder = |delivery: DeliveryEntry, possible_copies: Vec<NodeId>| {
             let readers =
                 self.vault.reported_reads(record_type, &id, (&delivery.member, delivery.node));
+            let progress = self.vault.report_progress(delivery.node).map_err(vault_error)?;
             Ok(Holder {
+                missing_reports: progress.map_or(0, |it| it.unreported_periods),
                 readers: readers.map_err(vault_error)?.into_iter().map(to_api_reads).collect(),
                 destroyed_ms: erasures.fully_erased_ms(&agreement_view.ledger, &delivery)?,
                 replaced_erasure: erasures.replaced(&delivery),

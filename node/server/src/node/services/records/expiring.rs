@@ -55,7 +55,7 @@ pub(super) fn expired_error(id: RecordId) -> NodeError {
 
 /// Refuses to erase a record that is held, or any of its versions.
 pub(super) fn check_not_held(ledger: &LedgerState, record: &RecordRef) -> Result<(), NodeError> {
-    let message = format!("record {} is held, so none of its versions may be erased", record.id);
+    let message = "the record is held, so none of its versions may be erased";
     if ledger.is_held(record)? { Err(NodeError::new(codes::RECORD_HELD, message)) } else { Ok(()) }
 }
 

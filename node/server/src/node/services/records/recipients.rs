@@ -155,6 +155,7 @@ mod tests {
                 replaced_erasure,
                 readers: vec![],
                 possible_copies: vec![],
+                missing_reports: 0,
             };
             let fields =
                 Fields { record: &record, version, current_period_ms, pointers: &[pointer.into()] };

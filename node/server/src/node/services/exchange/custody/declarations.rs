@@ -75,7 +75,7 @@ struct Undeclared {
     previous_declared_ms: Option<u64>,
 }
 
-/// What the node knows about the records in the vault's list of undeclared erasures.
+/// The node's knowledge of the records in the vault's list of undeclared erasures.
 #[derive(Default)]
 pub(in crate::node) struct UndeclaredErasures(Mutex<BTreeMap<RecordRef, Undeclared>>);
 

@@ -204,13 +204,17 @@ impl Network {
         let approved_ms = self.leader.now_ms() - 1;
         match (months, self.coming) {
             (Some(months), _) if self.period.is_some_and(|it| it <= months) => {
-                (self.period, self.coming) = (Some(months), None);
+                self.period = Some(months);
+                self.coming = None;
             }
             (Some(months), Some((coming, start_ms))) if coming <= months => {
                 self.coming = Some((months, start_ms));
             }
             (Some(months), _) => self.coming = Some((months, approved_ms + 14 * DAY_MS)),
-            (None, _) => (self.period, self.coming) = (None, None),
+            (None, _) => {
+                self.period = None;
+                self.coming = None;
+            }
         }
     }
 

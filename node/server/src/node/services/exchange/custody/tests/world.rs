@@ -1,5 +1,7 @@
 //! A node of Uruguay, and a ledger whose state the tests write directly.
 
+mod authorization;
+mod orders;
 mod retention;
 
 use std::{collections::BTreeMap, fs, sync::Arc, time::Instant};
@@ -208,11 +210,6 @@ fn contract_id(name: &str) -> u32 {
 fn key(contract: &str, components: &[&[u8]]) -> Vec<u8> {
     let root = StateKey::new(contract_id(contract));
     components.iter().fold(root, |key, it| key.component(it).unwrap()).into_bytes()
-}
-
-fn erasure_key(kind: &[u8], record: &RecordRef, rest: &[&[u8]]) -> Vec<u8> {
-    let start = [kind, record.owner.as_bytes(), &[record.record_type as u8], &record.id.0];
-    key(agreements::CONTRACT, &[&start[..], rest].concat())
 }
 
 fn event(contract: &str, topic: &str, payload: Vec<u8>) -> Event {
@@ -511,103 +508,6 @@ impl World {
             recorded_ms,
             ..correction_of(version)
         })
-    }
-
-    /// Records the partner's authorization, to which all details belong.
-    pub(super) fn authorize(&mut self, consent: bool) {
-        self.change_authorization(|it| it.terms.consent = consent);
-    }
-
-    /// Records a new state of that authorization, which differs from an endless one by `change`.
-    pub(super) fn change_authorization(&mut self, change: impl FnOnce(&mut Authorization)) {
-        let operator = Hash([3; 32]);
-        let terms = aeo::Terms {
-            types: vec![AeoType::S],
-            roles: Vec::new(),
-            valid_until: None,
-            consent: true,
-            identifier: None,
-            record: None,
-        };
-        let mut authorization = Authorization {
-            operator,
-            member: PARTNER.into(),
-            number: "1".into(),
-            valid_from: Date(0),
-            terms,
-            status: AeoStatus::Valid,
-            effective_ms: 0,
-            recorded_ms: self.time_ms.unwrap_or(0),
-            terms_ms: 0,
-        };
-        change(&mut authorization);
-        let member = PARTNER.as_bytes();
-        let by_number = key(aeo::CONTRACT, &[aeo::NUMBER, member, b"1"]);
-        let by_operator =
-            key(aeo::CONTRACT, &[aeo::AUTHORIZATION, operator.as_bytes(), member, b"1"]);
-        let writes =
-            vec![(by_number, cbor::encode(&operator)), (by_operator, cbor::encode(&authorization))];
-        let time_ms = authorization.recorded_ms;
-        let transition = aeo::Transition {
-            action: aeo::Action::Amend,
-            effective_ms: authorization.effective_ms,
-            class: None,
-            reference: String::new(),
-            proposed_by: None,
-            by: aeo::Person::of(&signer(PARTNER, &[])),
-            authorization,
-        };
-        let entry = cbor::encode(&RecordLogEntry {
-            height: self.height,
-            index: 0,
-            time_ms,
-            transaction: Hash::ZERO,
-            member: PARTNER.into(),
-            payload: cbor::encode(&transition),
-        });
-        let history = key(aeo::CONTRACT, &[aeo::HISTORY, operator.as_bytes(), member, b"1"]);
-        let append = self.append(history, entry);
-        self.commit(writes, Some(append), None);
-    }
-
-    /// Records the owner's order to erase the versions before `newest`.
-    pub(super) fn order_replaced(&mut self, newest: &Version<Facts>) {
-        let order = EraseReplaced::new(record_of(newest), newest.number, None);
-        let key = erasure_key(agreements::REPLACED, &order.record, &[]);
-        self.announce(key, EraseReplaced::TOPIC, cbor::encode(&order));
-    }
-
-    /// Records this member's order to erase its copy of one of the partner's records, or of all.
-    pub(super) fn order_copies(&mut self, version: Option<&Version<Facts>>, ordered_ms: u64) {
-        let mut order = EraseCopies::new(PARTNER.into(), version.map(|it| (type_of(it), it.id)));
-        order.ordered_ms = ordered_ms;
-        let record = EraseCopies::component(order.record);
-        let components = [agreements::COPIES, OWN.as_bytes(), PARTNER.as_bytes(), &record];
-        let key = key(agreements::CONTRACT, &components);
-        self.announce(key, EraseCopies::TOPIC, cbor::encode(&order));
-    }
-
-    /// Records a node's declaration that it has erased a whole record.
-    pub(super) fn declare(&mut self, version: &Version<Facts>, (holder, node): (&str, NodeId)) {
-        let record = record_of(version);
-        let key =
-            erasure_key(agreements::DESTROYED, &record, &[holder.as_bytes(), &node.to_be_bytes()]);
-        let declaration =
-            Destruction { record, holder: holder.into(), declared_ms: self.height, node };
-        self.announce(key, "agreements.destroyed", cbor::encode(&declaration));
-    }
-
-    /// Records a node's declaration that it has erased the versions before `newest`.
-    pub(super) fn declare_replaced(
-        &mut self,
-        newest: &Version<Facts>,
-        (holder, node): (&str, NodeId),
-    ) {
-        let order = EraseReplaced::new(record_of(newest), newest.number, None);
-        let rest = [holder.as_bytes(), &node.to_be_bytes()];
-        let key = erasure_key(agreements::REPLACED_DESTROYED, &order.record, &rest);
-        let declaration = ReplacedDestroyed::new(order, holder.into(), node);
-        self.announce(key, ReplacedDestroyed::TOPIC, cbor::encode(&declaration));
     }
 
     pub(super) fn store(&self, version: &Version<Facts>) {
