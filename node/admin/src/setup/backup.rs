@@ -147,7 +147,10 @@ pub fn create(
             let vault_snapshot = lock.stable_vault(&files.config.vault)?;
             contents.add_configuration(&channel_dir, &files, &prefix)?;
             let mut saved_channel = contents.add_vault(&name, &files, &vault_snapshot, &prefix)?;
-            match earlier_ledger.and_then(|ledger| completeness::count_missing_records(&files, &ledger, &vault_snapshot)) {
+            let later_ledger = || lock.stable_ledger(&files.config.data);
+            let count_missing =
+                |it| completeness::count_missing_records(&files, it, &vault_snapshot, later_ledger);
+            match earlier_ledger.and_then(count_missing) {
                 Ok((count, digest)) => (saved_channel.missing_records, saved_channel.missing_digest) = (Some(count), digest),
                 Err(error) => contents.warnings.push(format!(
                     "the backup may lack own records of channel {name}, so it replaces no earlier one: cannot compare the \
