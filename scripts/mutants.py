@@ -77,6 +77,8 @@ CORE = Tests(("--workspace", "--test=core"), ("aeo::", "operators::", "reading::
 PROOFS = Tests(("--workspace", "--test=proof"), ("--skip=forgeries::",))
 MEMBER = Tests(("--package=precinto-member", "--tests"))
 API = Tests(("--workspace", "--test=api"))
+SLOW_CUSTODY = ("::expiry_property::", "::scan::details_without_consent")
+QUICK_CUSTODY = unit_tests("server", "exchange::custody::", *(f"--skip={it}" for it in SLOW_CUSTODY))
 NOTARIZED = ("control_results::", "details::", "models::", "reference_data::")
 AREAS = (
     Area("contracts/aeo/src", "aeo", (contract_tests("aeo::"),)),
@@ -107,7 +109,7 @@ AREAS = (
     Area(
         "node/server/src/node/services/exchange",
         "server",
-        (unit_tests("server", "exchange::custody::"),),
+        (QUICK_CUSTODY, unit_tests("server", *SLOW_CUSTODY)),
         ("agreement_view", "custody/*", "state"),
     ),
     Area(

@@ -40,6 +40,12 @@ struct Correction {
     drafted_ms: u64,
 }
 
+impl Correction {
+    fn is_in_flight(&self, now_ms: u64) -> bool {
+        now_ms <= self.drafted_ms + IN_FLIGHT_MS
+    }
+}
+
 /// The in-memory state for the erasure of replaced versions.
 #[derive(Default)]
 pub(in crate::node) struct ReplacedVersions {
@@ -66,7 +72,7 @@ impl ReplacedVersions {
     pub(in crate::node) fn protect_correction(&self, commitment: Hash, replaces_version: u32) {
         let mut corrections = self.corrections.lock();
         let drafted_ms = wall_clock_ms();
-        while corrections.pop_front_if(|it| it.drafted_ms + IN_FLIGHT_MS < drafted_ms).is_some() {}
+        while corrections.pop_front_if(|it| !it.is_in_flight(drafted_ms)).is_some() {}
         corrections.push_back(Correction { commitment, replaces_version, drafted_ms });
     }
 
@@ -166,10 +172,7 @@ impl Custody<'_> {
             .corrections
             .lock()
             .iter()
-            .find(|correction| {
-                correction.commitment == *commitment
-                    && wall_clock_ms() <= correction.drafted_ms + IN_FLIGHT_MS
-            })
+            .find(|it| it.commitment == *commitment && it.is_in_flight(wall_clock_ms()))
             .map(|it| it.replaces_version);
         // Read the ledger last: a document that is no longer proposed or in flight may just have
         // been notarized.
@@ -213,6 +216,12 @@ impl Custody<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_correction_is_in_flight_for_six_minutes() {
+        let correction = Correction { commitment: Hash::ZERO, replaces_version: 1, drafted_ms: 5 };
+        assert_eq!([360_005, 360_006].map(|it| correction.is_in_flight(it)), [true, false]);
+    }
 
     #[test]
     fn a_new_correction_forgets_those_that_can_no_longer_reach_the_ledger() {

@@ -50,6 +50,10 @@ impl WatchedDetails {
     pub(in super::super) fn has_scheduled_checks(&self) -> bool {
         !self.scheduled_checks.is_empty()
     }
+
+    fn check_at_next_tick(&mut self, record: RecordRef) {
+        self.scheduled_checks.insert((wall_clock_ms() + TICK.as_millis() as u64, record));
+    }
 }
 
 /// Missing records by owner. After a full scan, there is an entry for every member from whose nodes
@@ -224,7 +228,6 @@ impl Custody<'_> {
             let times = [time_ms, time_ms.saturating_add(SECOND_REQUEST_DELAY_MS)];
             watched_details.scheduled_checks.extend(times.map(|it| (it, record.clone())));
         }
-        let next_check = (wall_clock_ms() + TICK.as_millis() as u64, record.clone());
         // If even a complete copy is allowed, so is every partial copy. The stored copies therefore
         // need a check only if a complete copy is forbidden.
         if agreement_view.forbids_copy(self.member, version, &[])? {
@@ -233,7 +236,7 @@ impl Custody<'_> {
                 if agreement_view.forbids_copy(self.member, version, &withheld)? {
                     // Check again soon after the erasure. Another agreement might still share a
                     // part of the record, and the node must then fetch that part.
-                    watched_details.scheduled_checks.insert(next_check);
+                    watched_details.check_at_next_tick(record);
                     return Ok(RequiredAction::Destroy);
                 }
             }
@@ -280,9 +283,7 @@ impl Custody<'_> {
             RequiredAction::Fetch(_)
                 if self.vault.has_undeclared_erasure(&record()).map_err(vault_error)? =>
             {
-                watched_details
-                    .scheduled_checks
-                    .insert((wall_clock_ms() + TICK.as_millis() as u64, record()));
+                watched_details.check_at_next_tick(record());
             }
             // Request even a record that is marked as lost: the owner may have recovered it.
             RequiredAction::Fetch(wanted) => {
@@ -321,5 +322,21 @@ impl Custody<'_> {
         if let Err(error) = result {
             tracing::error!(%error, record = %record.id, "failed to remove the mark of a lost record");
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_postponed_check_is_due_after_one_tick() {
+        let mut watched = WatchedDetails::default();
+        let record =
+            RecordRef { owner: "br".into(), record_type: RecordType::Aeo, id: RecordId([1; 16]) };
+        let before_ms = wall_clock_ms();
+        watched.check_at_next_tick(record);
+        let (due_ms, _) = watched.scheduled_checks.pop_first().unwrap();
+        assert!((before_ms + 1000..=wall_clock_ms() + 1000).contains(&due_ms));
     }
 }

@@ -253,3 +253,15 @@ fn a_records_erasure_keeps_the_date_of_the_first_declaration_that_covered_it() {
     let days = declarations.iter().map(|it| (&*it.holder, Date::of_ms(it.declared_ms)));
     assert_eq!(Vec::from_iter(days), [(PARTNER, day("2020-02-01")), (OWN, day("2020-03-01"))]);
 }
+
+#[test]
+fn no_period_erases_a_stray_document_of_an_own_result_that_has_not_expired() {
+    let mut world = world_of(OWN, RESULT);
+    world.agree(&keeping(10));
+    let first = world.file_facts(OWN, (RESULT, control_in(month("2020-01"))), 1);
+    let stray = correction_of(&world.filed_again(&first));
+    world.store(&stray);
+    world.expire(OWN, RESULT);
+    world.sweep();
+    assert!(world.holds(&stray));
+}

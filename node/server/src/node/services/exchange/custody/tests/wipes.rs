@@ -95,8 +95,8 @@ fn only_a_copy_that_has_expired_can_wait_for_its_wipe() {
     for (age, is_urgent) in [(11, false), (1, true)] {
         let mut world = World::new(&[keeping(10)]);
         world.vault.wipe().unwrap();
-        let version = world.held_result(PARTNER, age);
-        world.custody().erase(&world.view(), &[record_of(&version)]).unwrap();
+        let records = [age, age].map(|it| record_of(&world.held_result(PARTNER, it)));
+        world.custody().erase(&world.view(), &records).unwrap();
         assert_eq!(world.vault.needs_urgent_wipe(), is_urgent);
     }
 }
@@ -117,4 +117,35 @@ fn an_order_is_declared_only_after_its_own_wipe() {
     assert_eq!(world.erase_and_declare_with(&mut after_a_long_wipe(false)), due);
     world.store(&first);
     assert_eq!(world.erase_and_declare_with(&mut after_a_long_wipe(true)), []);
+}
+
+#[test]
+fn a_starting_node_finishes_the_wipe_of_its_last_run() {
+    let mut world = wiped_world();
+    let version = world.held_result(PARTNER, 1);
+    world.vault.erase(&version.commitment).unwrap();
+    world.custody().wipe().unwrap();
+    assert!(!world.has_traces(&version));
+}
+
+#[test]
+fn a_copy_that_is_erased_again_before_its_declaration_needs_another_wipe() {
+    let mut world = wiped_world();
+    let version = past_agreed_period(&mut world, 1).remove(0);
+    assert_eq!(world.erase_and_declare(), [Declared::Record(record_of(&version))]);
+    world.vault.put(&[Entry { keep_until_ms: Some(days_ago(1)), ..copy_of(&version) }]).unwrap();
+    assert_eq!(world.erase_and_declare_with(&mut after_a_long_wipe(false)), []);
+}
+
+#[test]
+fn a_wipe_for_expiry_does_not_start_before_an_urgent_declaration_is_on_the_ledger() {
+    let mut world = wiped_world();
+    let version = world.held_result(PARTNER, 1);
+    world.withdraw(&version, WithdrawalReason::Rights);
+    world.scan();
+    let due = [Declared::Record(record_of(&version))];
+    assert_eq!(world.erase_and_declare(), due);
+    let expired = past_agreed_period(&mut world, 1).remove(0);
+    assert_eq!(world.erase_and_declare(), due);
+    assert!(world.has_traces(&expired));
 }
