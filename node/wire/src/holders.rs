@@ -38,8 +38,8 @@ pub struct HolderAnswer {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub possible_copies: Vec<u64>,
-    /// Number of the receiving node's access reports that this node has requested in vain. `readers`
-    /// may then be incomplete. Absent if there are none.
+    /// Number of the receiving node's access reports that this node has requested in vain.
+    /// `readers` may then be incomplete. Absent if there are none.
     pub missing_reports: Option<u64>,
 }
 

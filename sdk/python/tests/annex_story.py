@@ -30,6 +30,7 @@ from conveyance_model import (
     spell,
 )
 from library_data import scan
+from network import eventually
 from screening_story import (
     BANANAS,
     COFFEE,
@@ -392,6 +393,7 @@ class Story:
         agreement = next(it for it in self.agreements if not it.is_signed)
         signer = self.at(other_party(agreement.proposer), "supervisor")
         path = f"agreements/{agreement.id}"
+        eventually("the proposal", lambda: signer.http.get(path).is_success, 60)
         shown = signer.get(path)
         for record_type, withheld in agreement.withheld.items():
             implied = set(filter(is_added, shown["also_withheld"].get(record_type, [])))

@@ -82,7 +82,7 @@ pub(crate) async fn own_results_expire_everywhere(network: &Network) {
     );
     let propose = format!("{RETENTION} --months 60 --yes");
     printed(network, &propose);
-    assert_fails(network, &words(&propose), 1, &["another supervisor"]);
+    assert_fails(network, &words(&propose), 4, &["another supervisor"]);
     approve_as_second_supervisor(network).await;
     assert!(await_problem(network, "expiry-coming").await.contains("(2 in all)"));
 
