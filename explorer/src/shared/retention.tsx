@@ -72,7 +72,8 @@ export function ComingExpiries({ periods, hasLink }: { periods: Period[]; hasLin
 /** Links to control results of this member. */
 export function ResultLinks({ ids }: { ids: string[] }): ReactElement[] {
   const session = useSession();
-  const path = (id: string): string => recordPath(session, { type: "control-result", member: session.member, id });
+  const path = (id: string): string | undefined =>
+    recordPath(session, { type: "control-result", member: session.member, id });
   return ids.map((id) => <Hash key={id} value={id} href={path(id)} />);
 }
 
