@@ -22,8 +22,8 @@
 //!   id, or `*`.
 //! * ([`READING`], member, node): record log of [`Reading`]s (the root hashes of access reports),
 //!   one entry per period.
-//! * `p`, `u`, `k`, `v` and `g`: the retention periods of members' own records, with their cutoffs,
-//!   holds, ends of validity and declarations.
+//! * `p`, `u`, `k`, `v`, `g` and `j`: the retention periods of members' own records, with their
+//!   cutoffs, holds, ends of validity and declarations.
 
 #[doc(hidden)]
 pub mod annex;
