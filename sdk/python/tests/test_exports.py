@@ -171,6 +171,12 @@ def test_daily_pulls_have_every_change_once(network: Network, export: Export) ->
     for node, member, said in ((BRAZIL, "br-rfb", "member uy-dna"), (URUGUAY, "uy-dna", "node 2")):
         status, _, errors = export(node, "5.csv", "--member", member, "--state", "state.json")
         assert (status, f"the earlier pulls had {said}" in errors) == (1, True)
+    status, _, errors = pull("5.parquet", "--decimals")
+    assert (status, "wrote amounts as text" in errors) == (1, True)
+    Path("state.json").unlink()
+    assert pull("5.parquet", "--decimals")[0] == pull("6.parquet", "--decimals")[0] == 0
+    status, _, errors = pull("7.parquet")
+    assert (status, "Pass --decimals" in errors) == (1, True)
     Path("state.json").write_text("[]")
     assert pull("5.csv") == (1, "", "state.json: not a state file of `export --state`\n")
 
@@ -414,6 +420,7 @@ def test_a_result_that_is_corrected_during_an_export_is_not_lost(network: Networ
         (["--changed-since", "2026-03-14T09:30"], "expected 2026-03-14 or"),
         (["--purpose", "training"], "risk-model-training"),
         (["--state", "s.json", "--changed-since", "2026-03-14"], "not allowed with"),
+        (["--decimals"], "--decimals needs a .parquet file"),
         (["--state", "t.csv"], "--state names the table itself"),
     ],
 )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from decimal import Decimal
 from itertools import cycle
 from typing import Any
 
@@ -47,6 +48,13 @@ def test_the_response_of_an_earlier_node_has_no_new_fields() -> None:
     )
     assert list(frame.columns[:7]) == ["reference", "score", "line", "random", "model", "reasons", "faults"]
     assert frame[["score_revenue", "at_stake", "at_stake_currency"]].isna().all(axis=None)
+
+
+def test_the_money_at_stake_can_be_an_exact_decimal() -> None:
+    money = {"amount": "12345678901234567.89", "currency": "USD", "basis": "value"}
+    with node({**EARLIER, "scores": [{**ENTRY, "at_stake": money}, ENTRY]}) as client:
+        amounts = client.analytics.frame([{}, {}], decimals=True)["at_stake"]
+    assert (amounts.max(), amounts.isna().tolist()) == (Decimal(money["amount"]), [False, True])
 
 
 def test_lists_and_unknown_threats_fit_into_a_frame() -> None:

@@ -9,6 +9,7 @@ import subprocess
 import sys
 from dataclasses import replace
 from datetime import date
+from decimal import Decimal
 from pathlib import Path
 
 import openpyxl
@@ -16,6 +17,7 @@ import pytest
 
 from network import ROOT, Network, eventually
 from precinto import Certification, Change, Decision
+from precinto.records import read_export, write_export
 from precinto.records.__main__ import main
 from precinto.records.progress import shown
 from precinto.records.provenance import _is_signed
@@ -194,6 +196,7 @@ def test_exported_results_import_as_unchanged(
         run(network, *record, "find", "control-result", "--export", "--output", tmp_path / f"cli.{suffix}")
     for suffix in ("csv", "xlsx", "parquet"):
         assert main(["export", str(tmp_path / f"python.{suffix}"), "--records", *node]) == 0
+    assert main(["export", str(tmp_path / "decimals.parquet"), "--records", "--decimals", *node]) == 0
     assert (tmp_path / "cli.csv").read_text() == (tmp_path / "python.csv").read_text()
     for table in [*tmp_path.iterdir(), *(saved_again(tmp_path / f"{it}.xlsx") for it in ("cli", "python"))]:
         assert main(["import", "control-result", str(table), *node]) == 0, table
@@ -205,6 +208,21 @@ def test_exported_results_import_as_unchanged(
     assert main(["verify", analysis, "--genesis", str(network.directory / "genesis.cbor")]) == 0
     assert main(["import", "control-result", analysis, *node]) == 1
     assert "export --records" in capsys.readouterr().err
+
+    exact = str(tmp_path / "analysis.parquet")
+    verify = ["verify", exact, "--genesis", str(network.directory / "genesis.cbor")]
+    assert main(["export", exact, "--lines", "--proofs", "--decimals", *node]) == 0
+    assert main(verify) == 0
+    assert main(["import", "control-result", exact, *node]) == 1
+    assert "export --records" in capsys.readouterr().err
+    frame = read_export(exact, decimals=True)
+    frame.loc[frame["net_mass"] == Decimal("1250.5"), "net_mass"] = Decimal("1250.500000001")
+    frame["irregularity_quantity"] = frame["drug_purity"]
+    write_export(frame, exact)
+    assert main(verify) == 1
+    errors = capsys.readouterr().err
+    assert "net_mass is 1250.500000001, but the proofs have 1250.50" in errors
+    assert "but the proofs have 3.299999952|62.4|3.299999952" in errors
 
 
 def test_exported_authorizations_import_as_unchanged(network: Network, tmp_path: Path) -> None:

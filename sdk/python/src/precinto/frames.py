@@ -2,7 +2,8 @@
 
 Times are `datetime64[ms, UTC]`, and dates are `datetime64[s]` without a zone. Enumerations are categories
 that list all values, so that frames of different days can be combined. A value that this package does not
-know becomes a further category, with a warning. Decimals of records are text, exactly as written.
+know becomes a further category, with a warning. Decimals of records are text, exactly as written,
+unless the caller passes `decimals=True`.
 """
 
 from __future__ import annotations
@@ -26,6 +27,7 @@ from precinto.aeo_types import (
     StandingAuthorization,
 )
 from precinto.records import columns as result_columns
+from precinto.records._decimals import with_decimals
 from precinto.records.types import ControlResult
 from precinto.register_types import CheckedList, CheckedRow, Match
 
@@ -170,7 +172,9 @@ def history_frame(entries: Iterable[HistoryEntry]) -> pd.DataFrame:
     return _frame(rows, _HISTORY_COLUMNS)
 
 
-def control_results_frame(results: Iterable[ControlResult], *, lines: bool = False) -> pd.DataFrame:
+def control_results_frame(
+    results: Iterable[ControlResult], *, lines: bool = False, decimals: bool = False
+) -> pd.DataFrame:
     """Returns one row per control result; with `lines`, one per line of its declaration.
 
     docs/reference/RECORDS.md describes the columns.
@@ -182,10 +186,15 @@ def control_results_frame(results: Iterable[ControlResult], *, lines: bool = Fal
     A result without lines has one row with empty line columns. A withdrawn result has one row, which shows
     only the `reference` of its document. If `partial` is true, an empty cell can be a field that the owner
     withholds.
+
+    With `decimals` (extra `precinto[parquet]`), amounts have the Arrow type `decimal128(27, 9)`, and
+    `irregularity_quantity` and `drug_purity` are lists of that type. An amount that does not fit raises
+    `TableError`. Without `decimals`, amounts are text, so `max` and sorting compare them as text.
     """
     rows = [row for it in results for row in result_columns.rows(it, lines=lines)]
     kinds = result_columns.kinds(lines=lines)
-    return _frame(rows, {name: result_columns.dtype(it) for name, it in kinds.items()})
+    frame = _frame(rows, {name: result_columns.dtype(it) for name, it in kinds.items()})
+    return with_decimals(frame) if decimals else frame
 
 
 def _authorization_cells(authorization: Authorization) -> tuple[object, ...]:

@@ -52,8 +52,8 @@ def scores_by_reference(frame: pd.DataFrame, member: str) -> dict[str, float]:
                 f"scores, row {row}: the reference {reference!r} is empty or not text. Read references as"
                 " text from their source, because a number has lost its leading zeros"
             )
-        # Refuse text, even if it holds a number. The column `score` of an export is text, and has the
-        # scores of the model that was in use, not those of the tested model.
+        # Refuse text and `Decimal`, which are the types of the column `score` of an export. That
+        # column has the scores of the model that was in use, not those of the tested model.
         if not _is_number(score, Real) or not 0 <= score <= 1:
             raise ValueError(
                 f"scores, row {row}: the score {score!r} of {reference!r} is not a number from 0 to 1."

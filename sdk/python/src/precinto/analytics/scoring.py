@@ -19,6 +19,7 @@ from precinto.analytics.training import Training
 from precinto.analytics.types import InvalidDeclaration, Score, ScoreOptions, ScreenedDeclaration
 from precinto.decode import from_ms, read, to_ms, unexpected
 from precinto.errors import PrecintoError
+from precinto.records._decimals import decimal_column, require_pyarrow
 from precinto.records.types import Fault
 from precinto.transport import Transport
 
@@ -121,6 +122,7 @@ class Analytics:
         declarations: Iterable[Declaration],
         *,
         batch_size: int = MAX_BATCH,
+        decimals: bool = False,
         **options: Unpack[ScoreOptions],
     ) -> pd.DataFrame:
         """Returns the results of `score_many` as a data frame, one row for each declaration.
@@ -132,11 +134,19 @@ class Analytics:
         the items of a list. The screening follows: `flagged`, `findings` (each as `member/id`), `lookouts`
         (the reasons) and `withheld`. The last column is `invalid_values`. The row of an invalid declaration
         has `faults`, its validation errors, instead of a score.
+
+        With `decimals` (extra `precinto[parquet]`), `at_stake` is an exact decimal instead of a float.
         """
         import pandas as pd  # noqa: PLC0415 - pandas is optional
 
+        if decimals:
+            require_pyarrow()
         scores = self.score_many(declarations, batch_size=batch_size, **options)
-        return pd.DataFrame(map(_frame_row, scores), columns=list(_COLUMNS)).astype(_COLUMNS)
+        rows = list(map(_frame_row, scores))
+        frame = pd.DataFrame(rows, columns=list(_COLUMNS)).astype(_COLUMNS)
+        if decimals:
+            frame["at_stake"] = decimal_column("at_stake", (it.get("at_stake") for it in rows))
+        return frame
 
     def lookouts(self) -> Sequence[Lookout]:
         """Returns the member's lookouts in force, the newest first. Warns if the node cannot read some."""

@@ -18,6 +18,7 @@ from precinto._routes import fetch_proof
 from precinto.aeo_forms import BatchMode, to_form
 from precinto.decode import read, unexpected
 from precinto.errors import PrecintoError, Retry
+from precinto.records._decimals import require_pyarrow
 from precinto.records.arrival import (
     ARRIVAL_WAIT,
     PAUSE,
@@ -420,6 +421,7 @@ class ControlResults(Records[ControlResult]):
         self,
         *,
         lines: bool = False,
+        decimals: bool = False,
         withdrawn: bool = False,
         wait: float | None = None,
         allow_incomplete: bool = False,
@@ -432,6 +434,9 @@ class ControlResults(Records[ControlResult]):
         """
         from precinto.frames import control_results_frame  # noqa: PLC0415 - pandas is optional
 
+        if decimals:
+            # Fail before any record is read, because each read is reported to the record's owner.
+            require_pyarrow()
         listing = self.collect(
             withdrawn=withdrawn, wait=wait, allow_incomplete=allow_incomplete, **question
         )
@@ -439,7 +444,7 @@ class ControlResults(Records[ControlResult]):
             warnings.warn(f"the frame omits {lost_for_good(listing.lost)}", stacklevel=2)
         if listing.missing:
             warnings.warn(f"the frame is incomplete; {still_to_come(listing.missing)}", stacklevel=2)
-        frame = control_results_frame(listing.records, lines=lines)
+        frame = control_results_frame(listing.records, lines=lines, decimals=decimals)
         frame.attrs = {it: getattr(listing, it) for it in ("resume", "excluded", "withdrawn", "missing")}
         return frame
 

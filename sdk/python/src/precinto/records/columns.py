@@ -308,6 +308,8 @@ LEDGER = (
 """Columns whose values depend only on the ledger entry."""
 AMOUNTS = ("score", "recovered", "quantity", "net_mass", "value", "net_mass_found")
 """Columns whose text is one decimal number."""
+_AMOUNT_LISTS = ("irregularity_quantity", "drug_purity")
+"""Columns whose text is a list of decimal numbers, separated by `|`."""
 TERMS = ("partial", "usable", "agreements", "purposes", "keep_until")
 """Columns that describe the exporting node's copy of the record."""
 CAUSE = "cause"

@@ -16,11 +16,11 @@ from pathlib import Path
 from typing import Any
 
 from precinto._conveyances import RESULT_COLUMNS
-from precinto.records import columns
+from precinto.records import _decimals, columns
 from precinto.records.disclosed import Unproven, disclosed_rows
 from precinto.records.exports import exported_cells, typed
 from precinto.records.manifest import MANIFEST, Exported, Manifest, folder_of, read_manifest
-from precinto.records.tables import TableError
+from precinto.records.tables import TableError, _without_final_zeros
 from precinto.records.types import ControlResult, WithdrawalReason
 from precinto.verify import MAX_BYTES, Proof, ProofError, Record, Trust, verify, verify_disclosure
 from precinto.verify.notarized import versions
@@ -302,13 +302,20 @@ class _Check:
         for name, cell in cells.items():
             if name not in proven_cells:
                 self._mark_unchecked(self._unchecked_reason(name), name, number)
-            elif _parse_cell(cell, self.kinds[name]) != (value := _as_stored(proven_cells[name])):
+            elif not self._matches(name, cell, value := _as_stored(proven_cells[name])):
                 source = "the ledger has" if name in columns.LEDGER else "the proofs have"
-                differences.append(f"{name} is {_text(cell)}, but {source} {_text(value)}")
+                shown_cell = _text(_decimals.cell_text(name, cell))
+                differences.append(f"{name} is {shown_cell}, but {source} {_text(value)}")
             elif isinstance(proven_cells[name], Unproven):
                 self._mark_unchecked(_REASON_UNPROVEN_ABSENCE, name, number)
         if differences:
             self.problems[number] = "; ".join(differences)
+
+    def _matches(self, name: str, cell: object, value: object) -> bool:
+        """Whether a cell has the proven value. For a decimal cell, final zeros do not count."""
+        if _decimals.is_decimal_cell(name, cell) and isinstance(value, str):
+            return bool(_decimals.cell_text(name, cell) == _without_final_zeros(value))
+        return _parse_cell(cell, self.kinds[name]) == value
 
     def _unchecked_reason(self, column: str) -> str:
         if column == columns.CAUSE:

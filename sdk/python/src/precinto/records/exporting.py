@@ -11,13 +11,14 @@ from typing import TYPE_CHECKING
 
 from precinto import Client
 from precinto._outage import capture_outage
+from precinto.records._decimals import with_decimals
 from precinto.records.arrival import lost_for_good, still_to_come
 from precinto.records.columns import CAUSE, _cause_position
 from precinto.records.exports import write_export
 from precinto.records.manifest import MANIFEST, Manifest
 from precinto.records.options import FILTERS
 from precinto.records.provenance import fetch_manifest, folder_of, wait_until_signed, write_proofs
-from precinto.records.pulls import UPGRADE_NOTE, Pull, PullState, load_state, pull
+from precinto.records.pulls import _DECIMALS_SCOPE, UPGRADE_NOTE, Pull, PullState, load_state, pull
 from precinto.records.staging import staged
 from precinto.records.tables import TableError
 from precinto.records.types import ControlResult, Listing
@@ -39,6 +40,8 @@ def export(client: Client, asked: Namespace) -> int:
     """
     args = asked  # The parameter keeps its name for compatibility.
     _check_output(args)
+    # A caller that was written for an earlier release passes arguments without this option.
+    decimals = getattr(args, "decimals", False)
     results = client.control_results
     filters = {name: value for name in FILTERS if (value := getattr(args, name)) is not None}
     notes: list[str] = []
@@ -52,6 +55,8 @@ def export(client: Client, asked: Namespace) -> int:
         status = client.status()
         scope_values = {"channel": status.channel, "node": status.node, **filters}
         scope = {name: str(value) for name, value in scope_values.items()}
+        if decimals:
+            scope[_DECIMALS_SCOPE] = "true"
         previous_state = load_state(args.state, scope)
         if previous_state and previous_state.delivered is None:
             notes.append(UPGRADE_NOTE)
@@ -60,6 +65,8 @@ def export(client: Client, asked: Namespace) -> int:
         increment = pull(client, filters, previous_state, **options) if args.state else None
         listing = increment.listing if increment else results.collect(**options, **filters)
     frame = _table(args, listing, increment, notes)
+    if decimals:
+        frame = with_decimals(frame)
     if args.proofs and listing.records:
         newest = max(listing.records, key=lambda it: it.recorded)
         wait_until_signed(results, (newest.member, newest.id), newest.recorded)

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from precinto import _outage
-from precinto.records import columns
+from precinto.records import _decimals, columns
 from precinto.records.staging import staged
 from precinto.records.tables import EXPORT_COLUMN, TableError, harmless, headed, is_number_field, read_cells
 from precinto.records.workbook import is_workbook, workbook_cells, write_workbook
@@ -24,14 +24,17 @@ def write_export(frame: pd.DataFrame, path: str | Path) -> None:
 
     In CSV, text that a spreadsheet would run as a formula gets an apostrophe, which `read_export` removes.
     In XLSX (extra `precinto[xlsx]`), codes and times are text, amounts are numbers (docs/using/EXPORT.md).
+    Parquet keeps the decimal columns of a frame that was read with `decimals=True`.
     """
     path = Path(path)
     if path.suffix.lower() not in SUFFIXES:
         raise TableError(f"{path}: expected a name that ends with .xlsx, .csv or .parquet")
     with staged(path) as temporary:
         if path.suffix.lower() == ".parquet":
-            frame.to_parquet(temporary, index=False)
+            frame, options = _decimals.parquet_arguments(frame)
+            frame.to_parquet(temporary, index=False, **options)
             return
+        frame = _decimals.with_text(frame)
         if is_workbook(path):
             write_workbook(frame, temporary, _amount_columns(frame))
             return
@@ -62,11 +65,14 @@ def exported_cells(path: Path) -> tuple[list[str], Iterator[tuple[int, Sequence[
     return headed(path, workbook_cells(path)) if is_workbook(path) else read_cells(path)
 
 
-def read_export(path: str | Path) -> pd.DataFrame:
+def read_export(path: str | Path, *, decimals: bool = False) -> pd.DataFrame:
     """Reads an exported table with the types and values of `Client.control_results.frame`.
 
     Use this instead of `pandas.read_csv`, which reads Namibia (`NA`) as missing, drops the leading
     zeros of codes and rounds decimals. Columns may be absent; additional columns are read as text.
+
+    With `decimals`, amounts are exact decimal columns (extra `precinto[parquet]`). Otherwise they are text,
+    even if the file has decimal columns.
 
     Raises:
         TableError: the file is not a table, or a cell does not fit its column's type.
@@ -82,12 +88,16 @@ def read_export(path: str | Path) -> pd.DataFrame:
         row = []
         for (name, kind), cell in zip(kinds.items(), cells, strict=True):
             try:
-                row.append(typed(cell, kind))
+                row.append(typed(_decimals.cell_text(name, cell), kind))
             except ValueError as error:
                 raise TableError(f"{path}: row {number}, {name}: {error}") from None
         rows.append(row)
     dtypes = {name: columns.dtype(it) for name, it in kinds.items()}
-    return pd.DataFrame(rows, columns=names, dtype="object").astype(dtypes)
+    frame = pd.DataFrame(rows, columns=names, dtype="object").astype(dtypes)
+    try:
+        return _decimals.with_decimals(frame) if decimals else frame
+    except TableError as error:
+        raise TableError(f"{path}: {error}") from None
 
 
 def typed(cell: object, kind: columns.Kind) -> object:

@@ -14,6 +14,7 @@ from precinto import Client, Records
 from precinto.records.arrival import ARRIVAL_WAIT
 from precinto.records.exports import SUFFIXES
 from precinto.records.sharing import Purpose
+from precinto.records.tables import is_parquet
 
 TYPES: dict[str, Callable[[Client], Records[Any]]] = {
     "control-result": lambda client: client.control_results,
@@ -82,6 +83,8 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     args = parser.parse_args(arguments)
     if args.command == "export" and args.state and args.state.resolve() == args.file.resolve():
         parser.error("--state names the table itself; use a separate file")
+    if args.command == "export" and args.decimals and not is_parquet(args.file):
+        parser.error("--decimals needs a .parquet file, because CSV and XLSX have no exact decimal type")
     if args.command == "export" and args.records:
         for name in ("lines", "withdrawn", "proofs", "member", "state"):
             if getattr(args, name):
@@ -167,6 +170,12 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         "--lines",
         action="store_true",
         help="write a row for each line of the declarations, and one for a result without lines",
+    )
+    parser.add_argument(
+        "--decimals",
+        action="store_true",
+        help="write amounts as exact decimal columns (Parquet only); otherwise amounts are text, which"
+        " sorts 9.5 after 100.25",
     )
     parser.add_argument(
         "--withdrawn", action="store_true", help="include withdrawn results, as rows without labels"

@@ -33,6 +33,9 @@ UPGRADE_NOTE = (
     " It cannot name results whose retention period has already ended: delete those by keep_until."
 )
 
+_DECIMALS_SCOPE = "decimals"
+"""The entry of `PullState.scope` that marks pulls with `--decimals`. Other pulls do not have the entry."""
+
 _UNKNOWN_FINGERPRINT = ""
 """A value that equals no real fingerprint, so a pull delivers the result again, or retracts it.
 
@@ -45,7 +48,7 @@ class PullState:
     """The position of a consumer in one node's changes."""
 
     scope: dict[str, str]
-    """Channel, node and filters. The position is valid for these only."""
+    """Channel, node, filters and type of amounts. The position is valid for these only."""
     resume: str
     """The node's cursor after the last pull, from which the next pull resumes."""
     agreements: tuple[str, ...] = ()
@@ -71,6 +74,13 @@ def load_state(path: Path, scope: dict[str, str]) -> PullState | None:
         return None
     except (ValueError, PrecintoError):
         raise TableError(f"{path}: not a state file of `export --state`") from None
+    had_decimals = _DECIMALS_SCOPE in state.scope
+    if had_decimals != (_DECIMALS_SCOPE in scope):
+        raise TableError(
+            f"{path}: the earlier pulls wrote amounts as {'decimals' if had_decimals else 'text'}, and all"
+            f" their tables must have the same types. {'Pass' if had_decimals else 'Omit'} --decimals,"
+            " or start again with a new state file and without the earlier tables."
+        )
     for name in sorted({*scope, *state.scope}):
         old_value = state.scope.get(name, "(none)")
         new_value = scope.get(name, "(none)")

@@ -8,9 +8,10 @@ accept a value that the author probably did not mean, such as `24.000` for twent
 from __future__ import annotations
 
 import csv
+import json
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
@@ -18,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from precinto.delimited import separator_of
+from precinto.records.columns import _AMOUNT_LISTS
 
 _INTEGERS = re.compile(
     r"(lines|irregularities|selection/suspicions)/\d+/line"
@@ -46,7 +48,10 @@ _REFERENCE_COLUMNS = ("reference", "file/sha256", "number")
 _MAX_PATH_DEPTH = 16
 """Maximum depth of a column's path: twice that of the deepest field of a record."""
 _MAX_DECIMALS = 9
-"""Maximum number of decimal places in a record."""
+"""Maximum number of decimal places in a record, and the scale of a decimal column."""
+_MAX_WHOLE_DIGITS = 18
+"""Maximum number of digits before the point in a record. A test compares both limits with the schemas."""
+_FINAL_ZEROS = re.compile(r"(\.[0-9]*[1-9])0+\b|\.0+\b")
 EXPORT_COLUMN = "precinto_export"
 """The column that marks an export of whole records (docs/using/EXPORT.md)."""
 _MAX_DIGITS = 16
@@ -259,22 +264,72 @@ def _parquet_cells(path: Path) -> Iterator[Sequence[object]]:
     try:
         with pq.ParquetFile(path) as file:
             schema = file.schema_arrow
-            nested_columns = [it.name for it in schema if pa.types.is_nested(it.type)]
+            nested_columns = [
+                it.name for it in schema if pa.types.is_nested(it.type) and not _is_amount_list(it)
+            ]
             if nested_columns:
                 raise TableError(
                     f"{path}: {nested_columns[0]} has several values;"
                     f" use a column for each, such as {nested_columns[0]}/0"
                 )
-            yield schema.names
+            names = schema.names
+            exact_columns = [it.name for it in schema if _is_exact_type(it.type)]
+            restores_text = EXPORT_COLUMN in names and bool(exact_columns)
+            yield names
             for batch in file.iter_batches():
                 # Convert float32 through text. A direct cast would turn 0.1 into 0.10000000149011612.
                 columns = (
                     it.cast(pa.string()).cast(pa.float64()) if pa.types.is_float32(it.type) else it
                     for it in batch.columns
                 )
-                yield from zip(*(it.to_pylist() for it in columns), strict=True)
+                for row in zip(*(it.to_pylist() for it in columns), strict=True):
+                    if restores_text:
+                        yield list(_as_filed(dict(zip(names, row, strict=True)), exact_columns).values())
+                    else:
+                        yield row
     except pa.ArrowInvalid as error:
         raise TableError(f"{path}: is not a valid Parquet file: {error}") from None
+
+
+def _is_exact_type(arrow_type: Any) -> bool:
+    """Whether an Arrow type is that of exported amounts. Other tools may have changed its precision."""
+    import pyarrow as pa  # noqa: PLC0415 - this dependency is optional
+
+    return bool(pa.types.is_decimal(arrow_type) and arrow_type.scale == _MAX_DECIMALS)
+
+
+def _is_amount_list(field: Any) -> bool:
+    """Whether an Arrow field is one of the lists of decimal amounts in an export for analysis."""
+    item_type = getattr(field.type, "value_type", None)
+    return field.name in _AMOUNT_LISTS and item_type is not None and _is_exact_type(item_type)
+
+
+def _without_final_zeros(text: str) -> str:
+    """Removes the zeros at the end of the fraction of each number in a text: `2.50|3.0` gives `2.5|3`."""
+    return _FINAL_ZEROS.sub(r"\1", text)
+
+
+def _as_filed(row: Mapping[str, Any], amount_columns: Collection[str]) -> dict[str, Any]:
+    """Returns a row of whole records with its decimal amounts as the text that the record has.
+
+    `EXPORT_COLUMN` has the number of decimal places of each amount that was filed with a final zero. This
+    function removes those entries, which a node does not accept. An edited amount is never rounded.
+    """
+    cells = dict(row)
+    try:
+        notes = json.loads(row[EXPORT_COLUMN])
+    except (TypeError, ValueError):
+        # The cell stays as it is, and the node validates it.
+        notes = None
+    places = {}
+    if isinstance(notes, dict):
+        places = {it: notes.pop(it) for it in amount_columns if notes.get(it) in range(_MAX_DECIMALS + 1)}
+        cells[EXPORT_COLUMN] = json.dumps(notes, separators=(",", ":"))
+    for name in amount_columns:
+        if row[name] is not None:
+            whole, _, fraction = _without_final_zeros(f"{row[name]:f}").partition(".")
+            cells[name] = f"{whole}.{fraction.ljust(int(places.get(name, 0)), '0')}".removesuffix(".")
+    return cells
 
 
 def _check_columns(columns: Sequence[str]) -> None:
