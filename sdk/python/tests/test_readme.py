@@ -57,7 +57,7 @@ def test_the_quick_start(
         "open 1 of 3 votes",
         "filed version 1 []",
         "NaN            1",
-        "0  080390      right            NaN  19440.5",
+        "0  080390      right            NaN  19440.500000000",
         "4 results; 0 not shared for this purpose",
         "3  1760013210001  PA  serious  reefer-unit",
     ):
