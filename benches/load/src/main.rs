@@ -46,6 +46,7 @@ mod restart;
 mod scale;
 mod screening;
 mod suite;
+mod window;
 mod wire;
 
 use std::{
@@ -146,6 +147,24 @@ enum Command {
         /// Also measure the pauses after routine events, which change the network
         #[arg(long)]
         pauses: bool,
+    },
+    /// File ten years of control results at one node, for `window`
+    Decade {
+        /// Number of control results
+        #[arg(long, default_value_t = 2_000_000, value_parser = clap::value_parser!(u32).range(10_000..))]
+        results: u32,
+        /// Move the network to this new directory afterwards; it must be on the disk of TMPDIR
+        #[arg(long)]
+        keep: PathBuf,
+    },
+    /// Measure training and restart on a copy of a network that `decade` has left: with all results,
+    /// and after an upgrade with a window of twelve months
+    Window {
+        /// The network's directory
+        directory: PathBuf,
+        /// Binary that replaces --binary after the first measurement
+        #[arg(long)]
+        upgrade: PathBuf,
     },
     /// Measure the expiry of half of a node's control results, and the pauses meanwhile; needs `cc`
     Expiry {
@@ -332,6 +351,8 @@ async fn main() -> anyhow::Result<()> {
         Command::Restart { directory, pauses } => {
             serde_json::to_value(restart::of_kept(directory, *pauses).await?)?
         }
+        Command::Decade { results, keep } => window::fill(*results as usize, keep).await?,
+        Command::Window { directory, upgrade } => window::measure(directory, upgrade).await?,
         Command::Expiry { results } => expiry::measure(*results as usize).await?,
         Command::Recall => serde_json::to_value(analytics::recall_of_seeds().await?)?,
         Command::Etcd { quick } => serde_json::to_value(etcd::measure(*quick).await?)?,

@@ -39,6 +39,15 @@ pub(crate) struct Probe {
 }
 
 impl Probe {
+    /// Reads the probe of a kept network.
+    pub(crate) fn read(directory: &Path) -> anyhow::Result<Probe> {
+        let file = fs::read(directory.join(PROBE));
+        let file =
+            file.with_context(|| format!("{} is not a kept network", directory.display()))?;
+        let (each, reference, declaration) = serde_json::from_slice(&file)?;
+        Ok(Probe { each, reference, declaration })
+    }
+
     /// Waits until the node scores the declaration, and returns the number of results that its
     /// rates count.
     pub(crate) async fn scores(&self, client: &Client) -> anyhow::Result<u64> {
@@ -84,7 +93,7 @@ pub(crate) async fn stop(network: &mut Network, node: u64) -> anyhow::Result<()>
 
 /// Stops a network, and moves it to the new directory `to`.
 pub(crate) async fn keep(mut network: Network, probe: &Probe, to: &Path) -> anyhow::Result<()> {
-    for node in NODES {
+    for node in network.ids() {
         stop(&mut network, node).await?;
     }
     let probe = serde_json::to_vec(&(probe.each, &probe.reference, &probe.declaration))?;
@@ -94,15 +103,12 @@ pub(crate) async fn keep(mut network: Network, probe: &Probe, to: &Path) -> anyh
 
 /// Measures the restart on a kept network, once the partner's node has finished its own start.
 pub(crate) async fn of_kept(directory: &Path, with_pauses: bool) -> anyhow::Result<Restart> {
-    let probe = fs::read(directory.join(PROBE));
-    let probe = probe.with_context(|| format!("{} is not a kept network", directory.display()))?;
-    let (each, reference, declaration) = serde_json::from_slice(&probe)?;
+    let probe = Probe::read(directory)?;
     let mut network = Network::founded_by(|_, _, _| directory.to_owned()).await;
     network.boot_all().await;
     let partner = network.node(NODES[1]).pid().context("the partner's node has ended")?;
     process::idle(partner).await?;
     stop(&mut network, NODES[0]).await?;
-    let probe = Probe { each, reference, declaration };
     let restart = measure(&mut network, &probe).await?;
     print_progress(format_args!("{restart:.1?}"))?;
     if with_pauses {

@@ -11,6 +11,7 @@ use anyhow::{Context, ensure};
 use futures::future::try_join_all;
 use precinto_bench_report::scale::{Scale, ScaleRun};
 use precinto_cluster_tests::{Network, network_configs};
+use precinto_protocol::aeo::Date;
 use serde_json::Value;
 
 use crate::{
@@ -18,29 +19,9 @@ use crate::{
     restart::{self, NODES, Probe, has_all, until},
 };
 
-/// The members and nodes. The contracts and parameters are those of the development network.
-const MEMBERS: &str = r#"name = "scale"
-[[members]]
-id = "uy-dna"
-name = "Uruguay"
-country = "UY"
-[[members]]
-id = "br-rfb"
-name = "Brazil"
-country = "BR"
-[[nodes]]
-id = 1
-member = "uy-dna"
-role = "voter"
-p2p = "127.0.0.1:7701"
-api = "127.0.0.1:8701"
-[[nodes]]
-id = 2
-member = "br-rfb"
-role = "voter"
-p2p = "127.0.0.1:7702"
-api = "127.0.0.1:8702"
-"#;
+/// The members, each with its name and country. The contracts and parameters are those of the
+/// development network.
+const MEMBERS: [[&str; 3]; 2] = [["uy-dna", "Uruguay", "UY"], ["br-rfb", "Brazil", "BR"]];
 
 /// Measures a network with a tenth of the results, and then a network with all of them, which it
 /// moves to `keep`.
@@ -94,7 +75,8 @@ async fn run(each: usize, keep: Option<&Path>) -> anyhow::Result<ScaleRun> {
 
 /// Files `each` results at both members. Also returns the seconds until all are delivered.
 pub(crate) async fn fill(network: &Network, each: usize) -> anyhow::Result<(Probe, f64)> {
-    let samples = try_join_all(NODES.map(|node| sample(network, node, each))).await?;
+    let years = ["2016-01-01", "2026-01-01"].map(|it| Date::parse(it).expect("a valid date"));
+    let samples = try_join_all(NODES.map(|node| sample(network, node, each, years))).await?;
     let read = |it: &PathBuf| fs::read_to_string(it.join("control-results.jsonl"));
     let texts = samples.iter().map(read).collect::<Result<Vec<_>, _>>()?;
     let first: Value = serde_json::from_str(texts[1].lines().next().context("no result")?)?;
@@ -118,23 +100,40 @@ pub(crate) async fn fill(network: &Network, each: usize) -> anyhow::Result<(Prob
 
 /// Starts two members that share their control results.
 pub(crate) async fn start(environment: &[(&str, &str)]) -> anyhow::Result<Network> {
-    let shipped = fs::read_to_string(network_configs().join("dev.toml"))?;
-    let contracts = shipped.find("\n[contracts.").context("dev.toml has no contracts")?;
-    let mut file = tempfile::Builder::new().suffix(".toml").tempfile()?;
-    write!(file, "{MEMBERS}{}", &shipped[contracts..])?;
-    let mut network = Network::make_of(&file.path().to_string_lossy()).await;
-    network.set_environment(environment);
-    network.boot_all().await;
+    let network = boot(NODES.len(), environment).await?;
     network.pool("control-result", &NODES).await;
     Ok(network)
 }
 
+/// Starts a network of one or two members, each with one node.
+pub(crate) async fn boot(members: usize, environment: &[(&str, &str)]) -> anyhow::Result<Network> {
+    let shipped = fs::read_to_string(network_configs().join("dev.toml"))?;
+    let contracts = shipped.find("\n[contracts.").context("dev.toml has no contracts")?;
+    let mut file = tempfile::Builder::new().suffix(".toml").tempfile()?;
+    writeln!(file, "name = \"scale\"")?;
+    for (node, [id, name, country]) in NODES.into_iter().zip(MEMBERS).take(members) {
+        writeln!(file, "[[members]]\nid = {id:?}\nname = {name:?}\ncountry = {country:?}")?;
+        writeln!(file, "[[nodes]]\nid = {node}\nmember = {id:?}\nrole = \"voter\"")?;
+        writeln!(file, "p2p = \"127.0.0.1:770{node}\"\napi = \"127.0.0.1:870{node}\"")?;
+    }
+    write!(file, "{}", &shipped[contracts..])?;
+    let mut network = Network::make_of(&file.path().to_string_lossy()).await;
+    network.set_environment(environment);
+    network.boot_all().await;
+    Ok(network)
+}
+
 /// Generates the results of a node's member; returns their directory.
-async fn sample(network: &Network, node: u64, results: usize) -> anyhow::Result<PathBuf> {
+pub(crate) async fn sample(
+    network: &Network,
+    node: u64,
+    results: usize,
+    [from, until]: [Date; 2],
+) -> anyhow::Result<PathBuf> {
     let member = network.member(node);
     let directory = network.root().join(format!("sample-{node}"));
     let options = format!(
-        "sample --images 0 --from 2016-01-01 --until 2026-01-01 --member {member} \
+        "sample --images 0 --from {from} --until {until} --member {member} \
          --control-results {results} --declarations {results}"
     );
     let mut sample = network.program().command(options.split(' '));

@@ -220,6 +220,11 @@ impl Network {
         }
     }
 
+    /// Replaces the binary. A running node keeps the old one until its next start.
+    pub fn upgrade_to(&mut self, binary: PathBuf) {
+        self.program = Program { path: binary };
+    }
+
     /// Starts every node and waits until all are ready and connected to each other.
     pub async fn boot_all(&mut self) {
         let ids = self.ids();

@@ -201,7 +201,7 @@ fn on_small_disk(program: &Program, mib: u64) -> Command {
         exec "$2" node run "$3""#;
     let mut command = Command::new("unshare");
     command.args(["--user", "--map-root-user", "--mount", "sh", "-c", SCRIPT, "sh"]);
-    command.arg(mib.to_string()).arg(program.path()).env("NO_COLOR", "1");
+    command.arg(mib.to_string()).arg(&program.path).env("NO_COLOR", "1");
     command
 }
 

@@ -26,7 +26,7 @@ pub(crate) const SHARED_MODULES: &str = "PRECINTO_TEST_MODULES";
 /// The built `precinto` binary.
 #[derive(Debug)]
 pub struct Program {
-    path: PathBuf,
+    pub(crate) path: PathBuf,
 }
 
 impl Program {
@@ -65,10 +65,6 @@ impl Program {
             path.display()
         );
         Program { path }
-    }
-
-    pub(crate) fn path(&self) -> &Path {
-        &self.path
     }
 
     /// Returns a command that runs the binary with `args` and uncoloured logs.
