@@ -2,7 +2,6 @@
 
 use std::{
     fs,
-    io::Write,
     path::{Path, PathBuf},
     time::Instant,
 };
@@ -10,7 +9,7 @@ use std::{
 use anyhow::{Context, ensure};
 use futures::future::try_join_all;
 use precinto_bench_report::scale::{Scale, ScaleRun};
-use precinto_cluster_tests::{Network, network_configs};
+use precinto_cluster_tests::Network;
 use precinto_protocol::aeo::Date;
 use serde_json::Value;
 
@@ -18,10 +17,6 @@ use crate::{
     analytics, exchange, lists, pauses, print_progress, process,
     restart::{self, NODES, Probe, has_all, until},
 };
-
-/// The members, each with its name and country. The contracts and parameters are those of the
-/// development network.
-const MEMBERS: [[&str; 3]; 2] = [["uy-dna", "Uruguay", "UY"], ["br-rfb", "Brazil", "BR"]];
 
 /// Measures a network with a tenth of the results, and then a network with all of them, which it
 /// moves to `keep`.
@@ -100,26 +95,10 @@ pub(crate) async fn fill(network: &Network, each: usize) -> anyhow::Result<(Prob
 
 /// Starts two members that share their control results.
 pub(crate) async fn start(environment: &[(&str, &str)]) -> anyhow::Result<Network> {
-    let network = boot(NODES.len(), environment).await?;
-    network.pool("control-result", &NODES).await;
-    Ok(network)
-}
-
-/// Starts a network of one or two members, each with one node.
-pub(crate) async fn boot(members: usize, environment: &[(&str, &str)]) -> anyhow::Result<Network> {
-    let shipped = fs::read_to_string(network_configs().join("dev.toml"))?;
-    let contracts = shipped.find("\n[contracts.").context("dev.toml has no contracts")?;
-    let mut file = tempfile::Builder::new().suffix(".toml").tempfile()?;
-    writeln!(file, "name = \"scale\"")?;
-    for (node, [id, name, country]) in NODES.into_iter().zip(MEMBERS).take(members) {
-        writeln!(file, "[[members]]\nid = {id:?}\nname = {name:?}\ncountry = {country:?}")?;
-        writeln!(file, "[[nodes]]\nid = {node}\nmember = {id:?}\nrole = \"voter\"")?;
-        writeln!(file, "p2p = \"127.0.0.1:770{node}\"\napi = \"127.0.0.1:870{node}\"")?;
-    }
-    write!(file, "{}", &shipped[contracts..])?;
-    let mut network = Network::make_of(&file.path().to_string_lossy()).await;
+    let mut network = Network::make_small(NODES.len()).await;
     network.set_environment(environment);
     network.boot_all().await;
+    network.pool("control-result", &NODES).await;
     Ok(network)
 }
 

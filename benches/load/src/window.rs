@@ -48,7 +48,8 @@ struct Run {
 /// Files `results` of the last ten years at a member's only node, and moves the network to `keep`.
 pub(crate) async fn fill(results: usize, keep: &Path) -> anyhow::Result<Value> {
     ensure!(!keep.exists(), "the directory of --keep exists already");
-    let network = scale::boot(1, &[]).await?;
+    let mut network = Network::make_small(1).await;
+    network.boot_all().await;
     let today = Date::of_ms(now_ms()?);
     let sample = scale::sample(&network, NODE, results, [Date(today.0 - DAYS), today]).await?;
     let declarations = fs::read_to_string(sample.join("declarations.jsonl"))?;

@@ -35,6 +35,9 @@ pub const VOTERS: [u64; 3] = [1, 2, 3];
 /// The learner of the development network.
 pub const LEARNER: u64 = 4;
 
+/// The id, the name and the country of each member of [`Network::make_small`].
+const SMALL_MEMBERS: [[&str; 3]; 2] = [["uy-dna", "Uruguay", "UY"], ["br-rfb", "Brazil", "BR"]];
+
 /// Maximum number of concurrent networks in one process. Two cores can run this many networks of
 /// four mostly idle nodes without election timeouts.
 pub const MAX_NETWORKS: usize = 3;
@@ -125,6 +128,33 @@ impl Network {
     /// network file. No node is started.
     pub async fn make_of(name: &str) -> Network {
         Self::make_of_with_parameters(name, &[]).await
+    }
+
+    /// Creates a network of one or two members, each with one node. The contracts and parameters are
+    /// those of the development network. No node is started.
+    pub async fn make_small(members: usize) -> Network {
+        let shipped = std::fs::read_to_string(network_configs().join("dev.toml"))
+            .expect("a network that ships");
+        let mut rules =
+            shipped[shipped.find("\n[contracts.").expect("a network has contracts")..].to_owned();
+        if members == 1 {
+            let tables = "\n[contracts.reference-tables]\n";
+            let policies =
+                "publish-common = \"owner.supervisor\"\nwithdraw-common = \"owner.supervisor\"\n";
+            rules = rules.replace(tables, &format!("{tables}{policies}"));
+            rules = rules.replace("attest-members = 2", "attest-members = 1");
+        }
+        let mut config = String::from("name = \"small\"\n");
+        for (node, [id, name, country]) in (1..).zip(&SMALL_MEMBERS[..members]) {
+            config += &format!(
+                "[[members]]\nid = {id:?}\nname = {name:?}\ncountry = {country:?}\n\
+                 [[nodes]]\nid = {node}\nmember = {id:?}\nrole = \"voter\"\n\
+                 p2p = \"127.0.0.1:770{node}\"\napi = \"127.0.0.1:870{node}\"\n"
+            );
+        }
+        let file = tempfile::NamedTempFile::with_suffix(".toml").expect("a temporary file");
+        std::fs::write(&file, config + &rules).expect("the file is ours");
+        Self::make_of(&file.path().to_string_lossy()).await
     }
 
     /// Like [`Network::make_of`], with additional channel parameters.
