@@ -1,5 +1,5 @@
 # The targets only call the scripts in scripts/, which do the work.
-.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test plain-test test check lint simulate mutations mutants properties chaos ageing clients failover fuzz bench bench-long clean-network
+.PHONY: help setup advice contracts reproducible verify-proposal build run package deployment-test plain-test test check lint simulate mutations mutants properties chaos ageing clients failover fuzz bench bench-long clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
@@ -49,6 +49,9 @@ mutants: ## check that the tests notice small changes of the deciding code (ARGS
 
 properties: ## run the property tests with new seeds (ROUNDS=n, SEED=s)
 	@scripts/properties.sh $(or $(ROUNDS),10) $(SEED)
+
+advice: ## check the advice on retraining in 160 simulations with real models
+	@. scripts/env.sh && cargo test --workspace --test analytics -- --ignored --nocapture the_advice
 
 simulate: ## run simulated networks with faults: make simulate SEEDS=0..1000
 	@scripts/simulate.sh --seeds $(or $(SEEDS),0..100)

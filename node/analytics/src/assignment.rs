@@ -8,6 +8,7 @@ use minicbor::{Decoder, Encoder, bytes::ByteSlice, decode};
 use precinto_protocol::{
     aeo::{Date, Scheme},
     hash::Hash,
+    records::Month,
 };
 
 use crate::{
@@ -25,8 +26,12 @@ pub struct Assignment {
     member: String,
     /// Each model with its file, which is empty for an external model.
     models: Vec<(Vec<u8>, ModelDescription)>,
+    /// The number of `models` that are tested. The others have only selected controls.
+    tested_count: usize,
     period: Period,
     today: Date,
+    /// The month with which `results` begin.
+    first_month: Month,
     results: Vec<PackedResult>,
     /// `tables` and the declared aliases, prepared for lookups.
     references: Arc<References>,
@@ -34,16 +39,20 @@ pub struct Assignment {
 }
 
 impl Assignment {
-    /// Creates an assignment from a snapshot of the control results. `tables` must be the tables
+    /// Creates an assignment from a snapshot of the control results, which must cover
+    /// [`Period::needed_window`]. `tables` must be the tables
     /// from which the snapshot's references were built. `scores` replace the stored scores of the
     /// first model, which must be external.
     pub fn new(
         member: &str,
-        (Snapshot { results, references }, tables): (Snapshot, &PublishedTables),
+        (Snapshot { mut results, references }, tables): (Snapshot, &PublishedTables),
         models: Vec<(Vec<u8>, ModelDescription)>,
         (period, today): (Period, Date),
         scores: Option<&BTreeMap<Fingerprint, f64>>,
     ) -> Assignment {
+        let cards = Vec::from_iter(models.iter().map(|(_, description)| description.card()));
+        let first_month = period.needed_window(&cards, today).first_month(today);
+        results.retain(|(_, it)| it.month() >= first_month);
         let first_unseen_day =
             models.iter().map(|(_, description)| description.first_day_after_training()).max();
         // Test cases are the member's own results. They must be later than every model's training
@@ -67,13 +76,23 @@ impl Assignment {
         let results = results.map(with_scores).collect();
         Assignment {
             member: member.into(),
+            tested_count: models.len(),
             models,
             period,
             today,
+            first_month,
             results,
             references,
             tables: tables.clone(),
         }
+    }
+
+    /// Adds built-in models that have selected controls. The review needs their scores to check the
+    /// random controls, which may not have stored them.
+    #[must_use]
+    pub fn with_selectors(mut self, selectors: Vec<(Vec<u8>, ModelDescription)>) -> Assignment {
+        self.models.extend(selectors);
+        self
     }
 
     /// Whether the review has no cases, in which case it finishes immediately.
@@ -101,8 +120,8 @@ impl Assignment {
             .map(|(file, description)| (<&ByteSlice>::from(&file[..]), description))
             .unzip();
         let json = serde_json::json!([descriptions, self.tables]).to_string();
-        let header =
-            (&self.member, files, json, self.period.from, self.period.until, self.today, aliases);
+        let dates = (self.period.from, self.period.until, self.today, self.first_month);
+        let header = (&self.member, files, self.tested_count, json, dates, aliases);
         let mut encoder = Encoder::new(Vec::new());
         encoder.encode(header).expect("writing to a Vec cannot fail");
         let results = self.results.into_iter().map(PackedResult::into_bytes);
@@ -115,10 +134,9 @@ impl Assignment {
     /// If the bytes are not an encoded assignment.
     pub fn decode(bytes: &[u8]) -> Result<Assignment, decode::Error> {
         let mut decoder = Decoder::new(bytes);
-        let (member, files, json, from, until, today, aliases) =
-            decoder
-                .decode::<(_, Vec<&ByteSlice>, &str, Option<Date>, Option<Date>, Date, Aliases)>(
-                )?;
+        let (member, files, tested_count, json, dates, aliases) =
+            decoder.decode::<(_, Vec<&ByteSlice>, _, &str, _, Aliases)>()?;
+        let (from, until, today, first_month) = dates;
         let (descriptions, tables): (Vec<ModelDescription>, _) =
             serde_json::from_str(json).map_err(decode::Error::message)?;
         let mut results = Vec::new();
@@ -130,8 +148,10 @@ impl Assignment {
         Ok(Assignment {
             member,
             models: files.into_iter().map(|it| it.to_vec()).zip(descriptions).collect(),
+            tested_count,
             period: Period { from, until },
             today,
+            first_month,
             results,
             references: Arc::new(References::new(&tables).with_aliases(find_firm)),
             tables,
@@ -148,8 +168,8 @@ impl Assignment {
         let candidates = candidates.collect::<Result<Vec<_>, _>>()?;
         Ok(review(
             &self.member,
-            (&self.results, &self.references),
-            &candidates,
+            (&self.results, self.first_month, &self.references),
+            candidates.split_at(self.tested_count),
             (self.period, self.today),
         ))
     }

@@ -5,7 +5,7 @@ use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    ControlResult, Model, ModelError,
+    ControlResult, Model, ModelError, Window,
     card::{Card, Evaluation},
 };
 
@@ -73,7 +73,7 @@ pub enum Candidate {
 }
 
 /// Returns the first day after the card's training period.
-fn day_after_training(card: &Card) -> Date {
+pub(crate) fn day_after_training(card: &Card) -> Date {
     Date::parse(&card.data.until).map_or(Date(0), |it| Date(it.0 + 1))
 }
 
@@ -85,13 +85,14 @@ impl ModelDescription {
     pub fn load(self, file: &[u8]) -> Result<Candidate, ModelError> {
         Ok(match self {
             ModelDescription::BuiltIn(card) => {
-                let model = Model::read(file)?
-                    .with_default_currency(card.currency)
-                    .with_default_version(card.feature_version);
-                Candidate::BuiltIn(Box::new(model), Some(card))
+                Candidate::BuiltIn(Box::new(Model::read(file)?.with_card(&card)?), Some(card))
             }
             ModelDescription::External(external) => Candidate::External(external),
         })
+    }
+
+    pub(crate) fn card(&self) -> Option<&Card> {
+        if let ModelDescription::BuiltIn(card) = self { Some(card) } else { None }
     }
 
     pub(crate) fn first_day_after_training(&self) -> Date {
@@ -116,10 +117,10 @@ impl Candidate {
         format!("model {}", self.name()).trim_end().into()
     }
 
-    /// Returns the test on the model's card.
+    /// Returns the test on the model's card, if it is conclusive.
     pub(crate) fn evaluation(&self) -> Option<&Evaluation> {
         match self {
-            Candidate::BuiltIn(_, card) => card.as_ref()?.evaluation.as_ref(),
+            Candidate::BuiltIn(_, card) => card.as_ref()?.conclusive_evaluation(),
             Candidate::External(external) => external.evaluation.as_deref(),
         }
     }
@@ -130,6 +131,10 @@ impl Candidate {
 
     pub(crate) fn model(&self) -> Option<&Model> {
         if let Candidate::BuiltIn(model, _) = self { Some(model) } else { None }
+    }
+
+    pub(crate) fn window(&self) -> Window {
+        self.model().map_or(Window::All, Model::window)
     }
 
     pub(crate) fn external(&self) -> Option<&External> {

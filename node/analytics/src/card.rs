@@ -1,6 +1,6 @@
 //! The model card: the record that describes a risk model, its training and its test results.
 //!
-//! `schemas/records/model/3.json` is its schema.
+//! `schemas/records/model/7.json` is its schema.
 
 use std::fmt;
 
@@ -20,6 +20,8 @@ pub struct Card {
     pub engine: String,
     /// The [`FEATURE_VERSION`](crate::FEATURE_VERSION) that the model was trained on.
     pub feature_version: u64,
+    /// The months of the model's [`Window`](crate::Window); `None` if the model uses all results.
+    pub window: Option<u16>,
     /// Size of the model.
     pub parameters: ModelSize,
     /// The file that contains the trees.
@@ -40,6 +42,8 @@ pub struct Card {
     pub currency: Option<Currency>,
     /// The random controls on which the scores are calibrated, if there were enough.
     pub calibration: Option<Calibration>,
+    /// The scores that select a share of the declarations; `None` on a card of an earlier release.
+    pub thresholds: Option<Thresholds>,
     /// The model's heads: additional sets of trees that each score one threat.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub threats: Vec<ThreatCard>,
@@ -54,6 +58,26 @@ pub struct Calibration {
     pub controls: u64,
     /// Controls with a finding.
     pub findings: u64,
+}
+
+/// The model's overall scores that select a share of all declarations.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+pub struct Thresholds {
+    /// Number of the newest test cases that represent all declarations, such as random controls.
+    pub cases: u64,
+    /// The thresholds for 1, 2, 5 and 10 %, without those for which the cases are too few.
+    pub budgets: Vec<Threshold>,
+}
+
+/// The score that comes closest to selecting a share of the declarations.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Threshold {
+    /// The wanted share, in percent.
+    pub percent: u8,
+    /// The lowest score that is selected.
+    pub score: Figure,
+    /// The share of the cases that is selected. It differs from `percent` if many scores are equal.
+    pub share: Estimate,
 }
 
 /// Description of the head (set of trees) that scores one threat.
@@ -184,6 +208,9 @@ pub struct Evaluation {
     pub cases: u64,
     /// Number of irregular test cases.
     pub findings: u64,
+    /// Number of test cases that a model selected.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub model_selected: u64,
     /// The model first, then its baselines.
     pub methods: Vec<Performance>,
     /// The benefit of partners' data: the metrics of [`Method::Pooled`] minus those of
@@ -206,6 +233,9 @@ pub struct RandomControls {
     pub cases: u64,
     /// Number of irregular test cases.
     pub findings: u64,
+    /// Number of further random controls that were drawn only from what a model had left.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub left_out: u64,
     /// Mean of the scores; 0 without cases.
     pub mean_score: Figure,
     /// The metrics; `None` if there are too few findings.
@@ -287,7 +317,7 @@ pub struct Budget {
     pub recall: Estimate,
 }
 
-/// A value with its 95 % bootstrap interval.
+/// A value with its 95 % confidence interval.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Estimate {
     /// The value on the test cases.
@@ -367,6 +397,19 @@ impl fmt::Display for Method {
             Method::Lookup => "Lookup (leak check)",
             Method::Random => "Random choice",
         })
+    }
+}
+
+impl Card {
+    /// Returns the card without the figures that need the schema `model/7`; `None` if the model has
+    /// a window, which no earlier schema can state.
+    pub fn for_earlier_schema(&self) -> Option<Card> {
+        let mut card = Card { thresholds: None, ..self.clone() };
+        if let Some(evaluation) = &mut card.evaluation {
+            evaluation.model_selected = 0;
+            evaluation.random.iter_mut().for_each(|it| it.left_out = 0);
+        }
+        card.window.is_none().then_some(card)
     }
 }
 

@@ -199,6 +199,11 @@ impl Consignment {
         3 * u8::from(is_stated)
     }
 
+    /// Returns the highest [`completeness`](Self::completeness) of a field among the lines.
+    pub(crate) fn best_completeness(&self, field: Field) -> u8 {
+        self.lines.iter().map(|line| self.completeness(line, field)).max().unwrap_or(0)
+    }
+
     /// Returns a copy of the consignment with `fields` removed.
     pub(crate) fn without(&self, fields: Fields) -> Consignment {
         let is_kept = |field| !fields.has(field);

@@ -8,7 +8,10 @@ use std::{
     sync::Arc,
 };
 
-use precinto_protocol::aeo::{DAY_MS, Date};
+use precinto_protocol::{
+    aeo::{DAY_MS, Date},
+    records::Month,
+};
 
 use crate::{
     Consignment, ControlResult, Currency, References, Threat,
@@ -53,11 +56,16 @@ pub(crate) struct Counts {
     pub(crate) recovered: HashMap<Key, (i64, f64)>,
     /// The number of results per day. The key is the start of the day.
     results_by_day_ms: BTreeMap<u64, i64>,
+    /// An empty list whose memory each call of [`Counts::add_or_remove`] reuses.
+    membership_buffer: Vec<Membership>,
 }
 
+#[derive(Default)]
 pub(crate) struct MemberCounts {
     pub(crate) id: Arc<str>,
     pub(crate) field_presence: FieldPresence,
+    pub(crate) presence_by_direction: BTreeMap<Option<Key>, FieldPresence>,
+    pub(crate) results_by_month: BTreeMap<Month, i64>,
     /// Lines with a value, by currency.
     pub(crate) currencies: BTreeMap<Currency, i64>,
 }
@@ -99,11 +107,19 @@ pub(crate) struct Sum {
     pub(crate) recent_shares: f64,
 }
 
+/// The fact that a line belongs to a group.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Membership {
+    /// The kind of group, and the group's key. The key `None` stands for the total of that kind.
+    group: (usize, Option<Key>),
+    /// Index of the line.
+    line: usize,
+}
+
 /// The contribution of one result to one group.
-#[derive(Default)]
-struct Contribution {
-    /// Indices of the lines, sorted.
-    lines: Vec<usize>,
+struct Contribution<'a> {
+    /// The lines, sorted.
+    lines: &'a [Membership],
     /// For each head, the share of the result's finding that falls on these lines.
     findings: [f64; HEAD_COUNT],
 }
@@ -160,21 +176,25 @@ impl Counts {
         let Some(has_finding) = result.label() else { return };
         let consignment = &result.consignment;
         let member = self.member_index(&result.member).unwrap_or_else(|| {
-            let id = result.member.clone();
-            let field_presence = FieldPresence::default();
-            self.members.push(MemberCounts { id, field_presence, currencies: BTreeMap::new() });
+            self.members
+                .push(MemberCounts { id: result.member.clone(), ..MemberCounts::default() });
             self.members.len() - 1
         });
-        self.members[member].field_presence.add_or_remove(result, has_finding, sign);
+        let MemberCounts { field_presence, presence_by_direction, results_by_month, .. } =
+            &mut self.members[member];
+        for presence in
+            [field_presence, presence_by_direction.entry(consignment.direction).or_default()]
+        {
+            presence.add_or_remove(result, has_finding, sign);
+        }
+        adjust_count(results_by_month, result.month, sign);
         adjust_count(&mut self.results_by_day_ms, consignment.day_ms, sign);
         let shares = has_finding
             .then(|| std::array::from_fn::<_, HEAD_COUNT, _>(|head| result.finding_shares(head)));
         let revenue_shares =
             shares.as_ref().map_or(&[][..], |it| &it[Threat::Revenue.head_index()]);
         let mut goods_with_recovery = BTreeSet::from([None]);
-        // The key `None` holds the total for a kind of group. A line counts under its declared HS
-        // code and under that code's successors in later HS editions, but only once in the total.
-        let mut contributions: BTreeMap<(usize, Option<Key>), Contribution> = BTreeMap::new();
+        let mut memberships = std::mem::take(&mut self.membership_buffer);
         let operators = consignment.operators(self.version, references);
         for (index, line) in consignment.lines.iter().enumerate() {
             if let Some(value) = line.value {
@@ -197,17 +217,8 @@ impl Counts {
                     goods_with_recovery.insert(keys[Group::Hs6Origin as usize]);
                 }
                 let keys = keys.into_iter().enumerate().filter(|(_, key)| key.is_some());
-                for key in keys.flat_map(|(group, key)| [(group, key), (group, None)]) {
-                    let contribution = contributions.entry(key).or_default();
-                    if contribution.lines.last() != Some(&index) {
-                        contribution.lines.push(index);
-                        for (finding, shares) in
-                            contribution.findings.iter_mut().zip(shares.iter().flatten())
-                        {
-                            *finding += shares[index];
-                        }
-                    }
-                }
+                let groups = keys.flat_map(|(kind, key)| [(kind, key), (kind, None)]);
+                memberships.extend(groups.map(|group| Membership { group, line: index }));
             }
         }
         if let Some(share) = recovered_share(result, revenue_shares, references) {
@@ -222,7 +233,15 @@ impl Counts {
         }
         let stratum = member * CHECK_KINDS + result.check as usize;
         let weight = day_weight(consignment.day_ms);
-        for ((group, key), contribution) in contributions {
+        // A line counts under its declared HS code and under that code's successors in later HS
+        // editions, but only once in each group.
+        memberships.sort_unstable();
+        memberships.dedup();
+        for lines in memberships.chunk_by(|a, b| a.group == b.group) {
+            let (group, key) = lines[0].group;
+            let sum = |shares: &Vec<f64>| lines.iter().fold(0.0, |sum, it| sum + shares[it.line]);
+            let findings = shares.as_ref().map_or([0.0; HEAD_COUNT], |it| it.each_ref().map(sum));
+            let contribution = Contribution { lines, findings };
             let Some(key) = key else {
                 let totals = self.totals.entry(baseline_direction(consignment, group)).or_default();
                 totals[group].count(result, &contribution, (stratum, weight), sign);
@@ -234,6 +253,8 @@ impl Counts {
                 self.groups.remove(&key);
             }
         }
+        memberships.clear();
+        self.membership_buffer = memberships;
     }
 
     /// Adds a line's mass and value to the medians. The value counts both in its own currency and
@@ -283,7 +304,7 @@ impl Tally {
     fn count(
         &mut self,
         result: &ControlResult,
-        contribution: &Contribution,
+        contribution: &Contribution<'_>,
         (stratum, weight): (usize, f64),
         sign: i64,
     ) {
@@ -313,7 +334,7 @@ impl FindingCounts {
     fn count(
         &mut self,
         result: &ControlResult,
-        contribution: &Contribution,
+        contribution: &Contribution<'_>,
         weight: f64,
         sign: i64,
     ) {
@@ -323,10 +344,9 @@ impl FindingCounts {
             sum.count(share, weight, sign);
         }
         for irregularity in &result.irregularities {
-            if irregularity
-                .line
-                .is_some_and(|line| contribution.lines.binary_search(&line).is_err())
-            {
+            if irregularity.line.is_some_and(|line| {
+                contribution.lines.binary_search_by_key(&line, |it| it.line).is_err()
+            }) {
                 continue;
             }
             match self

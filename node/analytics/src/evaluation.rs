@@ -10,20 +10,21 @@
 
 use std::{
     cmp::Reverse,
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap},
     sync::Arc,
 };
 
 use precinto_protocol::aeo::Date;
 
 use crate::{
-    Consignment, ControlResult, Fingerprint, History, Input, Model, ModelError, PackedResult,
-    Parameters, Part, References, Threat, TrainingSet,
+    Candidate, Consignment, ControlResult, Fingerprint, History, Input, Model, ModelError,
+    PackedResult, Parameters, Part, References, Threat, TrainingSet, Window,
     card::{
         Evaluation, Figure, Method, Performance, RandomControls, Recovered, RecoveredShares,
-        Segment, ThreatEvaluation, Warning,
+        Segment, ThreatEvaluation, Thresholds, Warning,
     },
     consignment::{Key, Line, key},
+    draws::{among_the_rest_warning, drawn_among_the_rest},
     fairness::Fairness,
     features::HS_ORIGIN_COLUMN,
     fields::FieldPresence,
@@ -57,7 +58,6 @@ pub(crate) struct Case<'a> {
     pub(crate) labels: [bool; HEAD_COUNT],
     /// The control result; `None` if the case is a declaration from a synthetic sample.
     pub(crate) result: Option<&'a ControlResult>,
-    /// Set only in a review, which tests models that may have been in use.
     pub(crate) fairness: Fairness,
 }
 
@@ -90,16 +90,16 @@ impl TrainingSet {
     /// `holdout` and the profile of the test period in `model`.
     ///
     /// The test cases are the declarations in `truth`, if any, and otherwise the member's own cases
-    /// in the test period. Returns `None` if there is no `holdout`, or if all test cases have the
-    /// same outcome.
+    /// in the test period. Returns the evaluations and the thresholds of `model`. There are no
+    /// evaluations without a `holdout`, or if all test cases have the same outcome.
     pub(crate) fn evaluate_holdout(
         &self,
         model: &mut Model,
         holdout: Option<Model>,
         parameters: Parameters,
         truth: Option<&LabelledDeclarations>,
-    ) -> Result<Option<Evaluations>, ModelError> {
-        let Some((from_ms, from)) = self.test_start else { return Ok(None) };
+    ) -> Result<(Option<Evaluations>, Thresholds), ModelError> {
+        let Some((from_ms, from)) = self.test_start else { return Ok(Default::default()) };
         let is_own = |input: &&Input| input.record.owner == self.member;
         let own_results = self.cases().filter(|(input, _)| is_own(input)).map(|(_, case)| case);
         let own_results = Vec::from_iter(own_results.filter(|it| it.consignment.day_ms >= from_ms));
@@ -115,11 +115,16 @@ impl TrainingSet {
         cases.sort_by_key(|case| (case.consignment.day, case.result.map(|it| it.seed)));
         let earlier = self.cases().map(|(_, case)| case).filter(|case| !self.is_holdout(case));
         let lookup = LookupBaseline::new(earlier, &cases);
-        let test = Test { member: &self.member, references: &self.references, from, cases, lookup };
+        let mut test =
+            Test { member: &self.member, references: &self.references, from, cases, lookup };
+        test.check_draws(self.selectors.iter(), self.inputs.iter().map(Input::history_entry));
         let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
         let predictions = test.predict_cases(&models, self.inputs.iter().map(Input::history_entry));
         model.profile = test.profile(&predictions[0]);
-        let Some(holdout) = holdout else { return Ok(None) };
+        let scored =
+            test.cases.iter().zip(&predictions[0]).filter(|(case, _)| case.is_representative());
+        let thresholds = Thresholds::new(&Vec::from_iter(scored.map(|(_, it)| it.scores[OVERALL])));
+        let Some(holdout) = holdout else { return Ok((None, thresholds)) };
 
         let own_inputs: Vec<Input> = self.inputs.iter().filter(is_own).cloned().collect();
         let mut local_predictions = None;
@@ -131,7 +136,7 @@ impl TrainingSet {
         }
         let evaluations = test.evaluate(&holdout, &predictions[1], local_predictions.as_deref());
         model.holdout = Some((Box::new(holdout), from));
-        Ok(evaluations)
+        Ok((evaluations, thresholds))
     }
 
     /// Trains a model on the member's own results only. Returns `None` if they are not enough for
@@ -186,6 +191,11 @@ impl Test<'_> {
             basis: if is_synthetic { "truth" } else { "controls" }.into(),
             cases: cases.len() as u64,
             findings: findings(OVERALL),
+            model_selected: cases
+                .iter()
+                .filter_map(|it| it.result)
+                .filter(|it| it.selection.is_by_model())
+                .count() as u64,
             methods,
             gain: local.and_then(|(_, local)| estimate_metrics(&rankings[0].1, Some(local))),
             segments: segments(cases, &pooled_scores, lookup),
@@ -209,22 +219,40 @@ impl Test<'_> {
         ))
     }
 
+    /// Marks the random controls that were [drawn among the rest](crate::draws). `models` may
+    /// include the models that selected the cases.
+    pub(crate) fn check_draws<'r>(
+        &mut self,
+        models: impl Iterator<Item = &'r Candidate> + Clone,
+        results: impl Iterator<Item = (Fingerprint, &'r PackedResult)> + Clone,
+    ) {
+        let recompute = |name: &str| {
+            let model = models.clone().find(|it| it.name() == name)?.model()?;
+            let predictions = self.predict_cases(&[model], results.clone()).pop()?;
+            Some(predictions.iter().map(|it| it.scores[OVERALL]).collect())
+        };
+        for index in drawn_among_the_rest(&self.cases, recompute) {
+            self.cases[index].fairness =
+                Fairness { is_random: false, is_among_the_rest: true, is_model_in_use: true };
+        }
+    }
+
     /// Returns each model's prediction for each case. A prediction uses only the `results` that
-    /// were known before the case's day.
+    /// were known before the case's day, and that were in the model's window on that day.
     pub(crate) fn predict_cases<'r>(
         &self,
         models: &[&Model],
-        results: impl Iterator<Item = (Fingerprint, &'r PackedResult)>,
+        results: impl Iterator<Item = (Fingerprint, &'r PackedResult)> + Clone,
     ) -> Vec<Vec<Prediction>> {
         let cases: Vec<_> = self.cases.iter().map(|case| &case.consignment).collect();
-        let by_case = History::new(self.references.clone()).replay(
-            results,
-            &cases,
-            |history, case_indices| {
-                let scorers: Vec<_> = models
-                    .iter()
-                    .map(|model| (*model, history.scorer(model, self.member)))
-                    .collect();
+        let mut by_model: Vec<Vec<Prediction>> = models.iter().map(|_| Vec::new()).collect();
+        for window in BTreeSet::<Window>::from_iter(models.iter().map(|it| it.window)) {
+            let indices =
+                Vec::from_iter((0..models.len()).filter(|it| models[*it].window == window));
+            let predict_day = |history: &History, case_indices: &[usize]| {
+                let scorer =
+                    |index: &usize| (models[*index], history.scorer(models[*index], self.member));
+                let scorers = Vec::from_iter(indices.iter().map(scorer));
                 let predict_case = |index: &usize| {
                     let predict_with = |(model, scorer): &(&Model, Scorer<'_>)| {
                         Prediction::new(model, scorer, cases[*index])
@@ -232,29 +260,26 @@ impl Test<'_> {
                     scorers.iter().map(predict_with).collect::<Vec<_>>()
                 };
                 case_indices.iter().map(predict_case).collect()
-            },
-        );
-        let mut by_model: Vec<Vec<Prediction>> = models.iter().map(|_| Vec::new()).collect();
-        for case in by_case {
-            by_model
-                .iter_mut()
-                .zip(case)
-                .for_each(|(predictions, prediction)| predictions.push(prediction));
+            };
+            let history = History::new(self.references.clone());
+            for predictions in history.replay(results.clone(), window, &cases, predict_day) {
+                for (index, prediction) in indices.iter().zip(predictions) {
+                    by_model[*index].push(prediction);
+                }
+            }
         }
         by_model
     }
 
-    /// Builds the profile from the unbiased cases, or from all cases if too few are unbiased.
-    /// Here, only random controls and the declarations of a synthetic sample count as unbiased.
+    /// Builds the profile from the representative cases, or from all cases if those are too few.
     fn profile(&self, predictions: &[Prediction]) -> Option<Profile> {
-        let is_unbiased = |case: &Case<'_>| case.result.is_none() || case.is_random();
         let has_enough_unbiased =
-            self.cases.iter().filter(|it| is_unbiased(it)).count() >= MIN_CASES;
+            self.cases.iter().filter(|it| it.is_representative()).count() >= MIN_CASES;
         let cases = self
             .cases
             .iter()
             .zip(predictions)
-            .filter(|(case, _)| !has_enough_unbiased || is_unbiased(case));
+            .filter(|(case, _)| !has_enough_unbiased || case.is_representative());
         Profile::new(
             &Vec::from_iter(
                 cases.map(|(_, prediction)| (prediction.drift_input, prediction.scores[OVERALL])),
@@ -327,11 +352,18 @@ impl<'a> Case<'a> {
     ) -> Case<'a> {
         let labels = std::array::from_fn(|head| result.has_finding(head));
         let consignment = presence.masked_consignment(result, 0.0);
-        Case { consignment, labels, result: Some(result), fairness: Fairness::default() }
+        let fairness =
+            Fairness { is_random: result.selection == Selection::Random, ..Fairness::default() };
+        Case { consignment, labels, result: Some(result), fairness }
     }
 
     pub(crate) fn is_random(&self) -> bool {
-        self.result.is_some_and(|it| it.selection == Selection::Random)
+        self.fairness.is_random
+    }
+
+    /// Whether the case is a random control, or a declaration of a synthetic sample.
+    fn is_representative(&self) -> bool {
+        self.result.is_none() || self.is_random()
     }
 
     fn from_declaration((consignment, irregularity): &(Consignment, Option<String>)) -> Case<'a> {
@@ -355,6 +387,7 @@ fn random_controls(cases: &[Case<'_>], scores: &[f64]) -> RandomControls {
     RandomControls {
         cases: random.len() as u64,
         findings,
+        left_out: cases.iter().filter(|it| it.fairness.is_among_the_rest).count() as u64,
         mean_score: Figure(
             random.iter().fold(0.0, |sum, (score, _)| sum + *score) / random.len().max(1) as f64,
         ),
@@ -461,7 +494,10 @@ fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &LookupBaseline) -> Vec<
         segment(
             "unbiased",
             None,
-            indices_where(&|case| case.result.is_some_and(ControlResult::is_unbiased)),
+            indices_where(&|case| {
+                case.result.is_some_and(ControlResult::is_unbiased)
+                    && !case.fairness.is_among_the_rest
+            }),
         ),
         segment("unseen", None, indices_where(&|case| lookup.rate(&case.consignment).is_none())),
     ];
@@ -499,7 +535,10 @@ impl Evaluation {
         }
         warnings.extend(few_findings_warning(self.findings));
         warnings.extend(self.weakness_warning());
-        if let Some(RandomControls { cases, findings, metrics: None, .. }) = self.random {
+        warnings.extend(self.random.as_ref().and_then(|it| among_the_rest_warning(it.left_out)));
+        if let Some(RandomControls { cases, findings, left_out: 0, metrics: None, .. }) =
+            self.random
+        {
             let message = format!(
                 "The test period has too few random controls to measure the model at the border: \
                  {cases}, of which {findings} had a finding, and {FEW_RANDOM_FINDINGS} findings are \

@@ -1,7 +1,7 @@
 //! The model card of an external model, which an analytics team trains and runs outside the node.
 //! The node never parses the model's file.
 //!
-//! `schemas/records/model/6.json` is the schema.
+//! `schemas/records/model/7.json` is the schema.
 
 use precinto_protocol::proof::trace::TrainingRecord;
 use serde::{Deserialize, Serialize};

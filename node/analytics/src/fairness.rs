@@ -3,7 +3,8 @@
 //! While a model is in use, its selections all have high scores, and officers choose among the
 //! remaining consignments. Even a good model ranks poorly within either group, whereas any other
 //! model can rank them. A case is therefore *fair* only if it is a random control, or if no model
-//! was in use on its day.
+//! was in use on its day. A random control must come from a [draw](crate::draws) among all
+//! declarations.
 
 use std::fmt;
 
@@ -13,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::{card::Figure, evaluation::FEW_TEST_FINDINGS, label::Selection};
 
 /// A model counts as in use for this many days after it selected a control.
-const IN_USE_DAYS: u32 = 30;
+pub(crate) const IN_USE_DAYS: u32 = 30;
 
 /// The highest hit rate that is assumed while no random control has had a finding.
 const ASSUMED_HIT_RATE: f64 = 0.02;
@@ -24,7 +25,10 @@ pub(crate) struct ModelUse(Vec<Date>);
 /// The relation of a case to the models in use.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Fairness {
+    /// Whether the case was drawn at random among all declarations.
     pub(crate) is_random: bool,
+    /// Whether the case was drawn at random, but only among the declarations that a model had left.
+    pub(crate) is_among_the_rest: bool,
     pub(crate) is_model_in_use: bool,
 }
 
@@ -38,6 +42,7 @@ impl ModelUse {
         let earlier = &self.0[..self.0.partition_point(|it| *it <= day)];
         Fairness {
             is_random: *selection == Selection::Random,
+            is_among_the_rest: false,
             is_model_in_use: earlier.last().is_some_and(|it| day.0 - it.0 < IN_USE_DAYS),
         }
     }

@@ -2,7 +2,7 @@
 //! findings are computed.
 
 use crate::{
-    Consignment, FEATURE_VERSION,
+    Consignment, WINDOW_FEATURE_VERSION,
     consignment::{Key, Line, Operators, key},
     fields::Field,
     references::Code,
@@ -136,7 +136,7 @@ impl Feature {
     pub fn for_version(version: u64) -> Option<&'static [Feature]> {
         match version {
             1 => Some(&FEATURES[..20]),
-            2..=FEATURE_VERSION => Some(&FEATURES),
+            2..=WINDOW_FEATURE_VERSION => Some(&FEATURES),
             _ => None,
         }
     }

@@ -103,14 +103,18 @@ impl FieldPresence {
         let outcome = usize::from(has_finding);
         self.results[outcome] += sign;
         for (completeness_sums, field) in self.completeness_sums.iter_mut().zip(Field::ALL) {
-            let completeness =
-                consignment.lines.iter().map(|line| consignment.completeness(line, field)).max();
-            completeness_sums[outcome] += sign * i64::from(completeness.unwrap_or(0));
+            completeness_sums[outcome] += sign * i64::from(consignment.best_completeness(field));
         }
     }
 
     pub(crate) fn results(&self) -> u64 {
         (self.results[0] + self.results[1]).unsigned_abs()
+    }
+
+    /// Returns the share of the results that state each field. A partial HS code counts in part.
+    pub(crate) fn shares(&self) -> [f64; Field::ALL.len()] {
+        self.completeness_sums
+            .map(|[clean, found]| (clean + found) as f64 / 3.0 / self.results() as f64)
     }
 
     /// Returns a field's fill rates in clean results and in findings, and their difference measured

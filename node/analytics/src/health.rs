@@ -4,10 +4,10 @@
 //! The parameter `history` holds the control results that may be used now, not the history of the
 //! ledger.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use minicbor::{Decoder, decode};
-use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
+use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord, records::Month};
 use serde::Serialize;
 
 use crate::{Fingerprint, History, card::Warning, trained::join_names};
@@ -84,17 +84,19 @@ impl TrainingRecords {
         Date(results.map(|it| it.day().0 + 1).max().unwrap_or(0))
     }
 
-    /// Counts the training records that are missing from `history`. Those in `expired` are counted
-    /// separately.
+    /// Counts the training records that are neither in `history` nor in `aged`, the usable results
+    /// from before the history's window. Those in `expired` are counted separately.
     pub fn count_missing(
         &self,
-        history: &History,
+        (history, aged): (&History, &HashSet<Fingerprint>),
         expired: &BTreeSet<Fingerprint>,
     ) -> MissingRecords {
         let mut counts = MissingRecords { uncovered: Vec::new(), expired: 0 };
         for fingerprints in self.0.values() {
             let mut uncovered = 0;
-            for missing in fingerprints.iter().filter(|it| !history.contains(**it)) {
+            for missing in
+                fingerprints.iter().filter(|it| !history.contains(**it) && !aged.contains(it))
+            {
                 *(if expired.contains(missing) { &mut counts.expired } else { &mut uncovered }) +=
                     1;
             }
@@ -103,8 +105,14 @@ impl TrainingRecords {
         counts
     }
 
-    /// Describes the model's health. `missing` is the result of [`Self::count_missing`].
-    pub fn health(&self, history: &History, missing: &MissingRecords) -> Health {
+    /// Describes the model's health. `missing` is the result of [`Self::count_missing`], and
+    /// `first_month` begins the model's window.
+    pub fn health(
+        &self,
+        history: &History,
+        first_month: Month,
+        missing: &MissingRecords,
+    ) -> Health {
         let MissingRecords { uncovered, expired } = missing;
         let records = self.record_count() as u64;
         let missing_count = uncovered.iter().sum::<u64>();
@@ -128,7 +136,7 @@ impl TrainingRecords {
         }
         warnings.extend(expiry_warning(*expired, records));
         let members = history
-            .members()
+            .members(first_month)
             .map(|(member, _)| member)
             .filter(|member| !self.0.contains_key(*member));
         let mut new_members: Vec<String> = members.map(str::to_owned).collect();

@@ -7,14 +7,17 @@
 //! ones, and after [`History::switch`], [`History::recount`] counts those again in portions.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, OnceLock},
 };
 
-use precinto_protocol::{proof::trace::TrainingRecord, records::RecordId};
+use precinto_protocol::{
+    proof::trace::TrainingRecord,
+    records::{Month, RecordId},
+};
 
 use crate::{
-    Consignment, ControlResult, Currency, HitRate, PackedResult, References, Snapshot,
+    Consignment, ControlResult, Currency, HitRate, PackedResult, References, Snapshot, Window,
     cases::Results, consignment::key, counts::Counts, monitor::HitRates, version::Version,
     version1,
 };
@@ -111,13 +114,14 @@ impl History {
         self.labelled_count
     }
 
-    /// Returns the members that have labelled results, each with the number of its cases.
-    pub fn members(&self) -> impl Iterator<Item = (&str, u64)> {
-        self.counts
-            .members
-            .iter()
-            .map(|member| (&*member.id, member.field_presence.results()))
-            .filter(|(_, cases)| *cases > 0)
+    /// Returns the members that have labelled results from `first_month` on, each with the number
+    /// of those cases.
+    pub fn members(&self, first_month: Month) -> impl Iterator<Item = (&str, u64)> {
+        let members = self.counts.members.iter().map(move |member| {
+            let months = member.results_by_month.range(first_month..);
+            (&*member.id, months.map(|(_, cases)| cases.unsigned_abs()).sum())
+        });
+        members.filter(|(_, cases)| *cases > 0)
     }
 
     /// Returns the hit rates by member, month and model. Within a month, the random controls come
@@ -218,11 +222,13 @@ impl History {
 
     /// Adds `results` in time order, and calls `visit_day` once for each day that has cases.
     ///
-    /// `visit_day` receives the history as it was before that day and the indices of the day's
-    /// cases, and returns one value for each case. The values are returned in the order of `cases`.
+    /// `visit_day` receives the history as it was before that day, within that day's `window`, and
+    /// the indices of the day's cases. It returns one value for each case. The values are returned
+    /// in the order of `cases`.
     pub fn replay<'a, T>(
         mut self,
         results: impl Iterator<Item = (Fingerprint, &'a PackedResult)>,
+        window: Window,
         cases: &[&Consignment],
         mut visit_day: impl FnMut(&History, &[usize]) -> Vec<T>,
     ) -> Vec<T> {
@@ -238,12 +244,22 @@ impl History {
         let mut order: Vec<usize> = (0..cases.len()).collect();
         order.sort_by_cached_key(|index| cases[*index].day_ms);
         let mut outputs = Vec::with_capacity(cases.len());
+        let mut records_by_month: BTreeMap<Month, Vec<Fingerprint>> = BTreeMap::new();
         for case_indices in order.chunk_by(|a, b| cases[*a].day_ms == cases[*b].day_ms) {
-            let day_ms = cases[case_indices[0]].day_ms;
+            let Consignment { day_ms, day, .. } = *cases[case_indices[0]];
+            let first_month = window.first_month(day);
+            while let Some(month) =
+                records_by_month.first_entry().filter(|it| *it.key() < first_month)
+            {
+                month.remove().into_iter().for_each(|record| self.remove(record));
+            }
             while let Some((_, (record, result))) =
                 results.next_if(|((known_ms, ..), _)| *known_ms < day_ms)
             {
-                self.insert(record, result.clone());
+                if result.month() >= first_month {
+                    records_by_month.entry(result.month()).or_default().push(record);
+                    self.insert(record, result.clone());
+                }
             }
             outputs.extend(case_indices.iter().copied().zip(visit_day(&self, case_indices)));
         }

@@ -22,6 +22,7 @@ impl TrainingSet {
         let results = self.inputs.iter().map(Input::history_entry);
         let log_odds_pairs = History::new(self.references.clone()).replay(
             results,
+            self.window,
             &cases,
             |history, case_indices| {
                 let scorer = history.scorer(model, &self.member);

@@ -4,7 +4,7 @@
 use std::{collections::HashMap, sync::Arc};
 
 use minicbor::{Decode, Encode};
-use precinto_protocol::{aeo::DAY_MS, hash::sha256};
+use precinto_protocol::{aeo::DAY_MS, hash::sha256, records::Month};
 use precinto_records::parse_time;
 use serde_json::Value;
 
@@ -41,9 +41,12 @@ const MIN_IMPORT_SPAN_DAYS: u64 = 45;
 pub struct ControlResult {
     #[cbor(n(0), with = "crate::assignment::text")]
     pub(crate) member: Arc<str>,
+    /// The month of the control, which decides the windows that include the result.
     #[n(1)]
-    pub(crate) consignment: Consignment,
+    pub(crate) month: Month,
     #[n(2)]
+    pub(crate) consignment: Consignment,
+    #[n(13)]
     pub(crate) identifiers: Vec<Identifier>,
     /// The time of the control, Unix time in milliseconds. If it is withheld, the time of entry is
     /// used.
@@ -74,6 +77,9 @@ pub struct ControlResult {
     /// The scores that a risk system gave the consignment, each with the name of its model.
     #[n(12)]
     scores: Vec<(String, f64)>,
+    /// The model that a random control names, with or without a score.
+    #[n(14)]
+    pub(crate) named_model: Option<String>,
 }
 
 /// The most thorough check of a control. Each kind has its own rate of findings.
@@ -183,11 +189,13 @@ impl ControlResult {
         };
         let name = document["selection"]["model"].as_str();
         let score = document["selection"]["score"].as_str().and_then(|it| it.parse().ok());
+        let selection = Selection::read(document);
         let parts = [Some(member), document["reference"].as_str(), controlled];
         let mut seed = [0; 8];
         seed.copy_from_slice(&sha256(&parts.map(|it| it.unwrap_or_default().as_bytes())).0[..8]);
         ControlResult {
             member: member.into(),
+            month: Month::of(consignment.day),
             identifiers: Identifier::read_all(document, member),
             controlled_ms: controlled_ms.unwrap_or(entered_ms),
             known_ms: entered_ms,
@@ -196,13 +204,20 @@ impl ControlResult {
             outcome: outcome(document),
             irregularities: entries(&document["irregularities"]).map(irregularity).collect(),
             recovered: Money::read(&document["recovered"]),
-            selection: Selection::read(document),
+            named_model: name.filter(|_| selection == Selection::Random).map(String::from),
+            selection,
             seed: u64::from_le_bytes(seed),
             scores: name
                 .zip(score)
                 .map_or_else(Vec::new, |(name, score)| vec![(name.into(), score)]),
             consignment,
         }
+    }
+
+    /// Sets the public month of the control, which is known even if the time is withheld.
+    #[must_use]
+    pub fn in_month(self, month: Month) -> ControlResult {
+        ControlResult { month, ..self }
     }
 
     /// Returns the consignment that was controlled.

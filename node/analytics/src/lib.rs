@@ -27,7 +27,8 @@
 //! * The same results and parameters give the same model file, in whatever order the results come.
 //! * Removing a result from a history undoes adding it, except for rounding errors. These are far
 //!   smaller than the precision to which rates are rounded.
-//! * A model scores with the features of the version that it was trained on.
+//! * A model scores with the features of the version that it was trained on, and with the results
+//!   of its [`Window`].
 //! * A model file is validated before its trees are passed to `forust-ml`, which does no
 //!   validation.
 //!
@@ -42,6 +43,7 @@ mod cases;
 pub mod classifier;
 mod consignment;
 mod counts;
+mod draws;
 mod evaluation;
 pub mod external;
 mod fairness;
@@ -66,17 +68,22 @@ mod sampling;
 mod score;
 mod selections;
 mod snapshot;
+mod stand_in;
 mod threat;
+mod thresholds;
 mod trained;
 mod training;
+mod vanishing;
 mod verdict;
 mod version;
 mod version1;
+mod window;
 mod xgboost;
 
 pub use assignment::Assignment;
 pub use candidate::{Candidate, External, ModelDescription};
 pub use consignment::Consignment;
+pub use draws::AMONG_THE_REST;
 pub use evaluation::{Evaluations, LabelledDeclarations};
 pub use fairness::Needed;
 pub use features::{FEATURES, Feature, Features};
@@ -94,8 +101,11 @@ pub use sampling::MAX_ROWS;
 pub use score::{AtStake, Score, Scorer, ThreatScore};
 pub use selections::Selections;
 pub use snapshot::Snapshot;
+pub use stand_in::OUTDATED_STAND_IN;
 pub use threat::Threat;
 pub use trained::{NOT_EVALUATED_WARNING, TrainingError, TrainingOutput};
 pub use training::{DataError, Input, Part, Row, TrainingSet};
+pub use vanishing::{Presence, VANISHED_FIELDS};
 pub use verdict::{Judgement, RecentCases, Verdict};
-pub use version::FEATURE_VERSION;
+pub use version::{FEATURE_VERSION, WINDOW_FEATURE_VERSION};
+pub use window::{DEFAULT_WINDOW_RESULTS, Window};

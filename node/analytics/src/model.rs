@@ -6,8 +6,8 @@ use forust_ml::{
 use precinto_protocol::aeo::Date;
 
 use crate::{
-    Currency, FEATURES, Feature, Features, Threat, features::Kind, fields::Fields,
-    profile::Profile, threat::OVERALL, xgboost,
+    Currency, FEATURES, Feature, Features, Threat, WINDOW_FEATURE_VERSION, Window, card::Card,
+    features::Kind, fields::Fields, profile::Profile, threat::OVERALL, xgboost,
 };
 
 /// Maximum number of trees of a [`Head`], the part of a model that computes one score.
@@ -49,6 +49,8 @@ pub struct Model {
     /// Whether `version` was inferred from the feature names, because other software wrote the
     /// file.
     pub(crate) is_version_assumed: bool,
+    /// The months of results from which the model's rates are computed.
+    pub(crate) window: Window,
     /// The currency of the amounts that the model was trained on.
     pub(crate) currency: Option<Currency>,
     /// The head for all findings.
@@ -85,7 +87,7 @@ impl Model {
     }
 
     pub(crate) fn new(
-        version: u64,
+        (version, window): (u64, Window),
         currency: Option<Currency>,
         overall: Head,
         threats: Vec<(Threat, Head)>,
@@ -96,6 +98,7 @@ impl Model {
         let mut model = Model {
             version,
             is_version_assumed: false,
+            window,
             currency,
             overall,
             threats,
@@ -116,7 +119,12 @@ impl Model {
 
     /// Returns a model without trees.
     pub(crate) fn without_trees() -> Model {
-        Model::new(crate::FEATURE_VERSION, None, Head(GradientBooster::default()), Vec::new())
+        Model::new(
+            (crate::FEATURE_VERSION, Window::All),
+            None,
+            Head(GradientBooster::default()),
+            Vec::new(),
+        )
     }
 
     /// Checks that a file written by other software has only keys that this release knows. An
@@ -143,6 +151,48 @@ impl Model {
             true => Model { version, is_version_assumed: false, ..self },
             false => self,
         }
+    }
+
+    /// Sets the window, unless the model file specifies one. Files from other software do not.
+    ///
+    /// # Errors
+    /// If the model then has a window although its feature version has none, or the reverse.
+    pub fn with_default_window(self, window: Window) -> Result<Model, ModelError> {
+        let window = if self.window == Window::All { window } else { self.window };
+        let version = self.version;
+        match (version == WINDOW_FEATURE_VERSION, window) {
+            (true, Window::All) => Err(ModelError(format!(
+                "the model has feature version {version}, but states no window; `precinto model import` adds it"
+            ))),
+            (false, Window::Months(_)) => Err(ModelError(format!(
+                "a model of feature version {version} cannot have a window"
+            ))),
+            _ => Ok(Model { window, ..self }),
+        }
+    }
+
+    /// Completes a model from its card, which has what a file from other software lacks.
+    ///
+    /// # Errors
+    /// If the file contradicts the card's feature version or window.
+    pub fn with_card(self, card: &Card) -> Result<Model, ModelError> {
+        let version = card.feature_version;
+        let model = self.with_default_currency(card.currency).with_default_version(version);
+        if model.version != version {
+            return Err(ModelError(format!(
+                "the model file does not have the features of version {version}, which its card names"
+            )));
+        }
+        let model = model.with_default_window(card.window.into())?;
+        match model.window.months() == card.window {
+            true => Ok(model),
+            false => Err(ModelError("the model file has another window than its card".into())),
+        }
+    }
+
+    /// Returns the months of results from which the model's rates are computed.
+    pub fn window(&self) -> Window {
+        self.window
     }
 
     /// Whether the file states no feature version. The earliest version with the model's columns is

@@ -24,6 +24,9 @@ pub struct HitRate {
     /// Number of selected consignments whose outcome is unknown, for example because the officer
     /// dismissed the suspicion without a check.
     pub unlabelled: u64,
+    /// For random controls, the number of `controls` that name each model in `selection.model`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub named_models: BTreeMap<String, u64>,
 }
 
 /// The hit rates of all members, which a [`History`](crate::History) computes from its cases.
@@ -52,6 +55,12 @@ impl HitRates {
         *count = count.saturating_add_signed(sign);
         if case.label() == Some(true) {
             rate.findings = rate.findings.saturating_add_signed(sign);
+        }
+        let is_random_control = rate.model.is_none() && case.label().is_some();
+        if let Some(name) = case.named_model.as_ref().filter(|_| is_random_control) {
+            let count = rate.named_models.entry(name.clone()).or_default();
+            *count = count.saturating_add_signed(sign);
+            rate.named_models.retain(|_, count| *count > 0);
         }
         if rate.controls + rate.unlabelled > 0 {
             self.0.insert(key, rate);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use minicbor::{Decoder, decode};
-use precinto_protocol::aeo::Date;
+use precinto_protocol::{aeo::Date, records::Month};
 
 use crate::ControlResult;
 
@@ -28,15 +28,25 @@ impl PackedResult {
         decode(&self.0).expect("a packed result contains a valid encoding")
     }
 
+    /// Returns the month of the control. This is much faster than [`PackedResult::unpack`].
+    pub(crate) fn month(&self) -> Month {
+        self.dates().0
+    }
+
     /// Returns the consignment's day. This is much faster than [`PackedResult::unpack`].
     pub(crate) fn day(&self) -> Date {
-        let read = |mut decoder: Decoder<'_>| -> Result<Date, decode::Error> {
-            // The consignment follows the member, and its day follows `day_ms`.
-            for _ in 0..2 {
-                decoder.array()?;
-                decoder.skip()?;
-            }
-            decoder.decode()
+        self.dates().1
+    }
+
+    fn dates(&self) -> (Month, Date) {
+        let read = |mut decoder: Decoder<'_>| -> Result<(Month, Date), decode::Error> {
+            // The month follows the member. The consignment is next, and its day follows `day_ms`.
+            decoder.array()?;
+            decoder.skip()?;
+            let month = decoder.decode()?;
+            decoder.array()?;
+            decoder.skip()?;
+            Ok((month, decoder.decode()?))
         };
         read(Decoder::new(&self.0)).expect("a packed result contains a valid encoding")
     }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Model, Score,
+    Model, Presence, Score,
     card::Warning,
     features::{Group, MASS_VS_MEDIAN_COLUMN, VALUE_COLUMN, VALUE_VS_MEDIAN_COLUMN},
     fields::Field,
@@ -182,6 +182,7 @@ pub struct DriftMonitor {
     /// tests.
     with_measurement: [u64; BANDS.len()],
     in_band: [u64; BANDS.len()],
+    presence: Presence,
 }
 
 /// A share among the scored declarations, compared with the same share in the test period.
@@ -205,6 +206,7 @@ impl DriftMonitor {
     pub fn add(&mut self, model: &Model, score: &Score) {
         let input: &DriftInput = &score.drift_input;
         self.declarations += 1;
+        self.presence.add(&score.presence);
         for (index, known) in input.is_field_seen.into_iter().enumerate() {
             self.with_value[index] += u64::from(known.is_some());
             self.known[index] += u64::from(known == Some(true));
@@ -229,6 +231,7 @@ impl DriftMonitor {
                 .chain(&mut self.with_measurement)
                 .chain(&mut self.in_band);
             counts.chain([&mut self.declarations]).for_each(|it| *it /= 2);
+            self.presence.halve();
         }
     }
 
@@ -269,7 +272,7 @@ impl DriftMonitor {
         BANDS.iter().enumerate().filter_map(compare).collect()
     }
 
-    /// Returns the warnings `unknown-values` and `unusual-scores`, where they apply.
+    /// Returns the warnings `vanished-fields`, `unknown-values` and `unusual-scores`, where they apply.
     pub fn warnings(&self, model: &Model) -> Vec<Warning> {
         let describe_unusual = |comparisons: Vec<Comparison>, phrase_for: fn(&str) -> String| {
             let describe = |comparison: Comparison| {
@@ -304,7 +307,10 @@ impl DriftMonitor {
             );
             Warning::new("unusual-scores", message)
         });
-        values_warning.into_iter().chain(scores_warning).collect()
+        [self.presence.warning(model), values_warning, scores_warning]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 }
 

@@ -3,24 +3,28 @@
 //! All models of a review are tested on the same cases, which are [fair](crate::fairness) and newer
 //! than every model's training data. For a model that was just trained, no such cases exist. The
 //! review then tests that model's holdout model instead: a second model that was trained without
-//! the newest results. The evaluation on the model card comes from the holdout model.
+//! the newest results. The evaluation on the model card comes from the holdout model. Such a
+//! [stand-in](crate::stand_in) cannot decide every question.
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use precinto_protocol::aeo::Date;
+use precinto_protocol::{aeo::Date, records::Month};
 use serde::{Deserialize, Serialize};
 
 use crate::{
     Candidate, ControlResult, External, Fingerprint, MAX_ROWS, Model, PackedResult, References,
-    Threat,
-    card::{Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
+    Threat, Window,
+    candidate::day_after_training,
+    card::{Card, Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
     cases::cases,
+    draws::among_the_rest_warning,
     evaluation::{Case, FEW_TEST_FINDINGS, LookupBaseline, Prediction, Test, few_findings_warning},
     fairness::{ModelUse, Needed},
     fields::FieldPresence,
     label::Selection,
     metrics::{Ranking, estimate_metrics},
     sampling::oldest_to_skip,
+    stand_in::objection,
     threat::OVERALL,
     trained::backdated_results_warning,
     verdict::Judgement,
@@ -46,6 +50,24 @@ pub struct Period {
     pub until: Option<Date>,
 }
 
+impl Period {
+    /// Returns the months of results that a review of some models needs on `today`. `cards` has
+    /// `None` for an external model, which has no window.
+    pub fn needed_window(self, cards: &[Option<&Card>], today: Date) -> Window {
+        let window = |card: &Option<&Card>| Window::from(card.and_then(|it| it.window));
+        let longest = cards.iter().map(window).max().unwrap_or_default();
+        if longest == Window::All || !allows_holdouts(cards.len(), self) {
+            return longest;
+        }
+        let earliest_start = |card: &&Card| {
+            let test_start = card.evaluation.as_ref().and_then(|it| Date::parse(&it.from));
+            test_start.unwrap_or(day_after_training(card))
+        };
+        let start = cards.iter().flatten().map(earliest_start).chain(self.from).max();
+        Window::reaching(longest.first_month(start.unwrap_or(today).min(today)), today)
+    }
+}
+
 /// The test of one or two models on the same cases.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -58,7 +80,8 @@ pub struct Review {
     pub cases: u64,
     /// Irregular test cases.
     pub findings: u64,
-    /// Controls that are not test cases, because they are not random and a model was in use.
+    /// Controls that are not test cases, because a model was in use, and they were not drawn at
+    /// random among all declarations.
     #[serde(default)]
     pub left_out: u64,
     /// The models, in the order of the request.
@@ -151,13 +174,60 @@ fn case_summaries<'a>(
     (summaries, presence)
 }
 
-/// Tests models on the controls of `member`. `results` must include every result that the member
-/// may use, already processed by [`backdate_imported`](crate::backdate_imported).
+/// Tests `candidates` on the controls of `member`. `selectors` are other models that have selected
+/// controls. `results` must include every result from `first_month` on that the member may use,
+/// already processed by [`backdate_imported`](crate::backdate_imported).
 pub fn review(
     member: &str,
-    (results, references): (&[PackedResult], &Arc<References>),
-    candidates: &[Candidate],
+    (results, first_month, references): (&[PackedResult], Month, &Arc<References>),
+    (candidates, selectors): (&[Candidate], &[Candidate]),
     (period, today): (Period, Date),
+) -> Review {
+    // Early in the results, a window is mostly empty, and a model would seem worse than it is.
+    let half_windows =
+        candidates.iter().filter_map(|it| it.window().months()).map(|it| it.div_ceil(2));
+    let first_test_month = half_windows.max().map(|it| Month(first_month.0 + u32::from(it)));
+    let first_test_day = first_test_month.and_then(|it| Date::parse(&format!("{it}-01")));
+    let tested_period = Period { from: period.from.max(first_test_day), ..period };
+    let test = |allows_holdouts| {
+        test_models(
+            member,
+            (results, references),
+            (candidates, selectors),
+            (tested_period, today),
+            allows_holdouts,
+        )
+    };
+    let mut outcome = test(allows_holdouts(candidates.len(), period));
+    if let Some(objection) = objection(&outcome, candidates) {
+        outcome = test(false);
+        outcome.warnings.push(objection);
+    }
+    // Without a winner, the supervisor must still learn that the older model has failed. Its own
+    // verdict rests on more controls than the two models have in common.
+    if let [first, second] = candidates
+        && outcome.difference.is_none()
+        && period == Period::default()
+        && first.first_day_after_training() != second.first_day_after_training()
+    {
+        let index =
+            usize::from(second.first_day_after_training() < first.first_day_after_training());
+        let first_month = candidates[index].window().first_month(today);
+        let results =
+            Vec::from_iter(results.iter().filter(|it| it.month() >= first_month).cloned());
+        let older = (&candidates[index..=index], selectors);
+        let mut alone = review(member, (&results, first_month, references), older, (period, today));
+        outcome.models[index].judgement = alone.models.remove(0).judgement;
+    }
+    outcome
+}
+
+fn test_models(
+    member: &str,
+    (results, references): (&[PackedResult], &Arc<References>),
+    (candidates, selectors): (&[Candidate], &[Candidate]),
+    (period, today): (Period, Date),
+    allows_holdouts: bool,
 ) -> Review {
     let all_cases = cases(results.iter());
     let (mut own_cases, presence) = case_summaries(member, &all_cases);
@@ -165,7 +235,8 @@ pub fn review(
     let random_cases = own_cases.iter().filter(|it| it.selection == Selection::Random);
     let random_outcomes = Vec::from_iter(random_cases.map(|it| it.has_finding));
     own_cases.retain(|it| period.until.is_none_or(|until| it.day <= until));
-    let (from, models) = choose_start_and_models(&own_cases, &model_use, candidates, period);
+    let (from, models) =
+        choose_start_and_models((&own_cases, &model_use), candidates, period, allows_holdouts);
     // Use a model without trees in place of an external model. The baselines need only the rates of
     // findings.
     let blank = Model::without_trees();
@@ -184,8 +255,13 @@ pub fn review(
     let earlier = earlier.filter(|it| it.label().is_some() && it.known_ms < from_ms);
     let lookup = LookupBaseline::new(earlier, &cases);
     let mut test = Test { member, references, from, cases, lookup };
-    let mut predictions = test.predict_cases(&models, (0..).map(Fingerprint).zip(results));
-    let judge_candidate = |(model, predictions): (&Candidate, &Vec<Prediction>)| {
+    let numbered_results = (0..).map(Fingerprint).zip(results);
+    test.check_draws(candidates.iter().chain(selectors), numbered_results.clone());
+    let mut predictions = test.predict_cases(&models, numbered_results);
+    let is_stand_in =
+        |index: usize| candidates[index].model().is_some_and(|it| !std::ptr::eq(it, models[index]));
+    let judge_candidate = |(index, predictions): (usize, &Vec<Prediction>)| {
+        let model = &candidates[index];
         let scored: Vec<_> = match model.external() {
             Some(external) => {
                 let counts = external.verdict_filter(&own_cases);
@@ -198,11 +274,16 @@ pub fn review(
                 .zip(predictions.iter().map(|it| Some(it.scores[OVERALL])))
                 .collect(),
         };
-        Judgement::new(&scored, model, today)
+        let mut judgement = Judgement::new(&scored, model, today);
+        if is_stand_in(index) {
+            judgement.limit_to_stand_in(model);
+        }
+        judgement
     };
-    let judgements: Vec<Judgement> =
-        candidates.iter().zip(&predictions).map(judge_candidate).collect();
+    let judgements: Vec<Judgement> = predictions.iter().enumerate().map(judge_candidate).collect();
     let mut warnings = external_warnings(&test.cases, candidates);
+    let among_the_rest = test.cases.iter().filter(|it| it.fairness.is_among_the_rest).count();
+    warnings.extend(among_the_rest_warning(among_the_rest as u64));
     let shortened_message = format!(
         "A test takes at most {MAX_ROWS} lines, so it omits {omitted} controls up to {from}. Choose an earlier last day to test them."
     );
@@ -231,7 +312,7 @@ pub fn review(
         let (evaluation, threats) = test.evaluate(models[index], &predictions[index], None).unzip();
         ReviewedModel {
             model: candidates[index].name().into(),
-            holdout: candidates[index].model().is_some_and(|it| !std::ptr::eq(it, models[index])),
+            holdout: is_stand_in(index),
             judgement,
             evaluation,
             threats: threats.unwrap_or_default(),
@@ -243,8 +324,9 @@ pub fn review(
     warnings.extend(backdated_results_warning(backdated_count, results.len() as u64));
     warnings
         .extend(few_findings_warning(findings).filter(|_| findings > 0 && candidates.len() == 1));
-    let mut needed =
-        Needed::estimate(findings, random_outcomes.into_iter()).filter(|_| candidates.len() > 1);
+    // More random controls do not help while most of them are left out.
+    let mut needed = Needed::estimate(findings, random_outcomes.into_iter())
+        .filter(|_| candidates.len() > 1 && among_the_rest <= own_cases.len());
     if needed.is_some() && candidates.iter().filter(|it| reads_stored_scores(it)).count() > 1 {
         // Further controls would not help, because they too would name only one model.
         needed = None;
@@ -352,10 +434,10 @@ pub(crate) fn allows_holdouts(models: usize, period: Period) -> bool {
 /// was trained on cases of the test period is replaced by its holdout model. The model is `None`
 /// for an external candidate.
 fn choose_start_and_models<'a>(
-    own_cases: &[CaseSummary<'_>],
-    model_use: &ModelUse,
+    (own_cases, model_use): (&[CaseSummary<'_>], &ModelUse),
     candidates: &'a [Candidate],
     period: Period,
+    allows_holdouts: bool,
 ) -> (Date, Vec<Option<&'a Model>>) {
     // Returns the first day that every candidate and the requested period allow.
     let common_start = |start: &dyn Fn(&Candidate) -> Date| {
@@ -365,7 +447,7 @@ fn choose_start_and_models<'a>(
     let fair_cases =
         own_cases.iter().filter(|it| model_use.fairness(it.day, &it.selection).is_fair());
     let findings = fair_cases.filter(|it| it.day >= from && it.has_finding);
-    if (findings.count() as u64) < FEW_TEST_FINDINGS && allows_holdouts(candidates.len(), period) {
+    if (findings.count() as u64) < FEW_TEST_FINDINGS && allows_holdouts {
         let earliest_start = |candidate: &Candidate| {
             candidate.holdout().map_or(candidate.first_day_after_training(), |(_, test_start)| {
                 (*test_start).min(candidate.first_day_after_training())

@@ -6,12 +6,12 @@
 use serde::Serialize;
 
 use crate::{
-    Consignment, Currency, FEATURE_VERSION, FEATURES, Features, Head, History, Model, Reason,
-    Threat,
+    Consignment, Currency, FEATURES, Features, Head, History, Model, Presence, Reason, Threat,
+    WINDOW_FEATURE_VERSION,
     consignment::Line,
     features::{Kind, RateCounts, VALUE_COLUMN, VALUE_VS_MEDIAN_COLUMN},
     fields::{Field, Fields},
-    profile::{AMOUNT_COLUMNS, COMPARED_FIELDS, DriftInput},
+    profile::{AMOUNT_COLUMNS, COMPARED_FIELDS, DriftInput, MIN_CASES},
     rates::Rates,
     references::Money,
     threat::{HEAD_COUNT, OVERALL},
@@ -42,6 +42,9 @@ pub struct Score {
     /// The input that is compared with the test period, for [`DriftMonitor`](crate::DriftMonitor).
     #[serde(skip)]
     pub drift_input: DriftInput,
+    /// The fields that the declaration states, for [`DriftMonitor`](crate::DriftMonitor).
+    #[serde(skip)]
+    pub presence: Presence,
 }
 
 /// The score of a declaration for one threat.
@@ -112,7 +115,7 @@ impl History {
         member: &'a str,
     ) -> Scorer<'a> {
         let (counts, currency) = match version {
-            2..=FEATURE_VERSION => (
+            2..=WINDOW_FEATURE_VERSION => (
                 Counts::Version2OrLater(Rates::new(
                     self.counts(Version(version)),
                     &self.references,
@@ -224,7 +227,20 @@ impl Scorer<'_> {
             unchecked: unchecked.iter().map(Field::name).collect(),
             later_results: self.has_later_results(declaration),
             drift_input: drift_input(&lines),
+            presence: Presence::of(
+                declaration,
+                self.usual_presence(declaration).unwrap_or_default(),
+            ),
         }
+    }
+
+    /// Returns the share of the member's results of the declaration's direction that state each
+    /// field; `None` if there are too few such results.
+    fn usual_presence(&self, declaration: &Consignment) -> Option<[f64; Field::ALL.len()]> {
+        let counts = &self.history.counts;
+        let own = &counts.members[counts.member_index(self.member)?];
+        let presence = own.presence_by_direction.get(&declaration.direction)?;
+        (presence.results() >= MIN_CASES as u64).then(|| presence.shares())
     }
 
     /// Whether the history has a control from at least one full day after the declaration. A

@@ -9,11 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use precinto_protocol::aeo::Date;
 
 use crate::{
-    Currency, FEATURE_VERSION, FEATURES, Feature, Head, Input, LabelledDeclarations, Model,
-    ModelError, Parameters, Part, Threat, TrainingSet,
+    Currency, FEATURES, Feature, Head, Input, LabelledDeclarations, Model, ModelError, Parameters,
+    Part, Threat, TrainingSet,
     card::{
         Calibration, Data, Evaluation, Figure, IgnoredField, Importance, Source, ThreatCard,
-        Warning,
+        Thresholds, Warning,
     },
     features::Kind,
     label::LATE_DAYS,
@@ -41,6 +41,8 @@ pub struct TrainingOutput {
     pub calibration: Option<Calibration>,
     /// The evaluation; `None` if the model could not be evaluated.
     pub evaluation: Option<Evaluation>,
+    /// The scores that select a share of the declarations.
+    pub thresholds: Thresholds,
     /// The model card's entry for each threat that has its own head.
     pub threats: Vec<ThreatCard>,
     /// Warnings about the run, besides those of [`Evaluation::warnings`] and
@@ -104,7 +106,8 @@ impl TrainingSet {
             let (holdout_model, _) = self.fit(Part::BeforeTest, (parameters, &threats), on_step)?;
             holdout = Some(holdout_model);
         }
-        let evaluations = self.evaluate_holdout(&mut model, holdout, parameters, truth)?;
+        let (evaluations, thresholds) =
+            self.evaluate_holdout(&mut model, holdout, parameters, truth)?;
         on_step();
         let (evaluation, mut by_threat) = evaluations.unzip();
         warnings.extend(
@@ -121,6 +124,7 @@ impl TrainingSet {
             file: xgboost::write(&model),
             calibration,
             evaluation,
+            thresholds,
             threats,
             warnings,
         })
@@ -139,7 +143,8 @@ impl TrainingSet {
     ) -> Result<TrainingOutput, ModelError> {
         // Calibrate only a model with the current feature version and currency. Any other model was
         // trained on different feature values.
-        let is_current = (model.version, model.currency) == (FEATURE_VERSION, self.currency);
+        let is_current =
+            (model.version, model.currency) == (self.window.feature_version(), self.currency);
         let calibration = is_current.then(|| self.calibrate(&mut model, Part::All)).flatten();
         if let Some(holdout) = holdout.as_mut().filter(|_| is_current) {
             self.calibrate(holdout, Part::BeforeTest);
@@ -150,14 +155,15 @@ impl TrainingSet {
             depth: reference_head.depth().max(1),
             ..Parameters::default()
         };
-        let evaluation = self
-            .evaluate_holdout(&mut model, holdout, parameters, None)?
-            .map(|(evaluation, _)| evaluation);
+        let (evaluations, thresholds) =
+            self.evaluate_holdout(&mut model, holdout, parameters, None)?;
+        let evaluation = evaluations.map(|(evaluation, _)| evaluation);
         let file = if is_current { xgboost::amend(file, &model)? } else { file.to_vec() };
         Ok(TrainingOutput {
             file,
             calibration,
             evaluation,
+            thresholds,
             threats: Vec::new(),
             warnings: Vec::new(),
         })

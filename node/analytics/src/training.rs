@@ -3,13 +3,16 @@
 //! A *case* combines all results of one member about one consignment. Each line of a case is a
 //! *row*. A *head* is the part of a model that computes one score: overall, or for one threat.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
 
 use crate::{
-    ControlResult, Currency, FEATURE_VERSION, Features, Fingerprint, Head, History, Model,
-    ModelError, PackedResult, Parameters, References, Threat,
+    Candidate, ControlResult, Currency, Features, Fingerprint, Head, History, Model, ModelError,
+    PackedResult, Parameters, References, Threat, Window,
     card::Calibration,
     cases::cases,
     fields::FieldPresence,
@@ -133,6 +136,10 @@ pub struct TrainingSet {
     pub(crate) unlabelled: u64,
     /// Number of results that were left out because their agreement shares findings only.
     pub(crate) findings_only: u64,
+    /// The window to which the inputs are limited.
+    pub(crate) window: Window,
+    /// Built-in models that have selected controls, for the check of the [draw](crate::draws).
+    pub(crate) selectors: Vec<Candidate>,
 }
 
 impl TrainingSet {
@@ -196,6 +203,8 @@ impl TrainingSet {
             cases,
             unlabelled,
             findings_only,
+            window: Window::All,
+            selectors: Vec::new(),
         };
         let features = set.features_in_time_order();
         set.sample
@@ -203,6 +212,32 @@ impl TrainingSet {
             .zip(features)
             .for_each(|(sampled, features)| sampled.features = features);
         Ok(set)
+    }
+
+    /// Sets the window of the models. The caller has limited the inputs to that window.
+    #[must_use]
+    pub fn with_window(self, window: Window) -> TrainingSet {
+        TrainingSet { window, ..self }
+    }
+
+    /// Returns the names of the models that selected the member's controls in the test period.
+    pub fn selecting_models(&self) -> BTreeSet<String> {
+        let own = self.cases.iter().filter(|(index, case)| {
+            self.inputs[*index].record.owner == self.member
+                && self.test_start.is_some_and(|(_, day)| case.day() >= day)
+        });
+        let name = |(_, case): &(usize, PackedResult)| match case.unpack().selection {
+            Selection::Model(name) => Some(name),
+            _ => None,
+        };
+        own.filter_map(name).collect()
+    }
+
+    /// Supplies those of the [`selecting_models`](Self::selecting_models) that are built in. The
+    /// test needs their scores to check the random controls, which may not have stored them.
+    #[must_use]
+    pub fn with_selectors(self, selectors: Vec<Candidate>) -> TrainingSet {
+        TrainingSet { selectors, ..self }
     }
 
     /// Returns all cases, each with its first control.
@@ -215,21 +250,31 @@ impl TrainingSet {
         let cases: Vec<_> = self.sample.iter().map(|it| &it.case.consignment).collect();
         let heads = [OVERALL].into_iter().chain(self.threats.iter().map(|it| it.head_index()));
         let results = self.inputs.iter().map(Input::history_entry);
-        History::new(self.references.clone()).replay(results, &cases, |history, case_indices| {
-            let rates = Rates::new(&history.counts, &history.references);
-            let rates = rates.with_ignored_fields(|member| self.presence[member].leaking_fields());
-            let features = |index: &usize| {
-                let result = &self.sample[*index].case;
-                let masked = self.presence[&result.member].masked_consignment(result, MASKED_SHARE);
-                let lines =
-                    masked.lines.iter().map(|line| rates.subject(&masked, line, &result.member));
-                let lines: Vec<_> = lines.map(|it| rates.features(&it, self.currency)).collect();
-                let mut features = Vec::with_capacity((1 + self.threats.len()) * lines.len());
-                heads.clone().for_each(|head| features.extend(lines.iter().map(|it| it[head])));
-                features
-            };
-            case_indices.iter().map(features).collect()
-        })
+        History::new(self.references.clone()).replay(
+            results,
+            Window::All,
+            &cases,
+            |history, case_indices| {
+                let rates = Rates::new(&history.counts, &history.references);
+                let rates =
+                    rates.with_ignored_fields(|member| self.presence[member].leaking_fields());
+                let features = |index: &usize| {
+                    let result = &self.sample[*index].case;
+                    let masked =
+                        self.presence[&result.member].masked_consignment(result, MASKED_SHARE);
+                    let lines = masked
+                        .lines
+                        .iter()
+                        .map(|line| rates.subject(&masked, line, &result.member));
+                    let lines: Vec<_> =
+                        lines.map(|it| rates.features(&it, self.currency)).collect();
+                    let mut features = Vec::with_capacity((1 + self.threats.len()) * lines.len());
+                    heads.clone().for_each(|head| features.extend(lines.iter().map(|it| it[head])));
+                    features
+                };
+                case_indices.iter().map(features).collect()
+            },
+        )
     }
 
     /// Returns the currency of the monetary features.
@@ -313,7 +358,8 @@ impl TrainingSet {
             heads.push((*threat, fit(Some(*threat))?));
         }
         heads.retain(|(_, head)| head.depth() > 0);
-        let mut model = Model::new(FEATURE_VERSION, self.currency, overall, heads);
+        let mut model =
+            Model::new((self.window.feature_version(), self.window), self.currency, overall, heads);
         let calibration = self.calibrate(&mut model, part);
         Ok((model, calibration))
     }

@@ -7,9 +7,11 @@ use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Candidate, External,
+    Candidate, External, Window,
     card::{Estimate, Evaluation, Method, Metrics, Warning},
+    draws::among_the_rest_warning,
     evaluation::{Case, FEW_TEST_FINDINGS},
+    fairness::IN_USE_DAYS,
     metrics::{Ranking, estimate_metrics},
     selections::Selections,
     threat::OVERALL,
@@ -45,6 +47,9 @@ const MIN_DROP_STANDARD_ERRORS: f64 = 2.58;
 
 /// A card with fewer findings cannot show a decline, because its bootstrap interval is too narrow.
 const MIN_BASELINE_FINDINGS: u64 = 10;
+
+/// The window that a verdict suggests for a model that has decayed.
+const SHORT_WINDOW: Window = Window::Months(3);
 
 /// A case with the model's score. The score of an external model can be missing.
 pub(crate) type ScoredCase<'a> = (&'a Case<'a>, Option<f64>);
@@ -110,8 +115,8 @@ pub struct Judgement {
     /// if these rates decide the verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub selections: Option<Selections>,
-    /// The warnings `not-better-than-random`, `worse-than-card` and `scores-not-recorded`, where
-    /// they apply.
+    /// The warnings `not-better-than-random`, `worse-than-card`, `scores-not-recorded` and
+    /// `random-among-the-rest`, where they apply.
     pub warnings: Vec<Warning>,
 }
 
@@ -204,6 +209,14 @@ impl Judgement {
                 judgement.summary.replace(&format!("The {title} works: "), "On them, ")
             );
         }
+        if let Some(failure) = judgement.warnings.first_mut()
+            && model.model().is_some_and(|it| it.window > SHORT_WINDOW)
+        {
+            failure.message += &format!(
+                " Fraud may have moved: also train a model with --window {SHORT_WINDOW}, and compare the models."
+            );
+            judgement.summary.clone_from(&failure.message);
+        }
         if lacks_scores && model.external().is_some_and(External::reads_stored_scores) {
             let message = format!(
                 "Too many recent controls have no score of the {title}, so the node cannot rank them. Write the model and \
@@ -211,6 +224,15 @@ impl Judgement {
             );
             judgement.warnings.push(Warning::new("scores-not-recorded", message));
         }
+        // Count only the recent controls, so that the warning ends after the draw is corrected.
+        let recent = cases.iter().filter(|(case, _)| age_days(case, cases) < IN_USE_DAYS);
+        let among_the_rest = recent.filter(|(case, _)| case.fairness.is_among_the_rest).count();
+        judgement.warnings.extend(among_the_rest_warning(among_the_rest as u64).map(|warning| {
+            Warning {
+                message: format!("In the newest {IN_USE_DAYS} days, {}", warning.message),
+                ..warning
+            }
+        }));
         judgement
     }
 
@@ -287,6 +309,9 @@ impl Judgement {
             if results.any(|it| it.selection.is_by_model()) {
                 summary += " While a model selects controls, the verdict rests on the random controls and on the hit rate of those selections.";
             }
+            if model.window() != Window::All {
+                summary += " The verdict uses the newer half of the model's window; an evaluation from an earlier day uses more controls.";
+            }
             if model.external().is_some() {
                 summary += " The verdict begins with the first control after the registration that names this model.";
             }
@@ -352,23 +377,34 @@ impl Evaluation {
             // `self.random` is `None` if the evaluation used a synthetic sample. All its cases are
             // unbiased, so it has no metrics on the member's controls.
             None if !random => None,
+            // The figures on all controls depend on the model that selected them.
+            _ if self.model_selected > 0 => None,
             _ => Some(&self.performance_of(Method::Pooled)?.metrics),
         }
+    }
+
+    /// Returns the figures that may stand for the model in a list, and whether their cases
+    /// represent all declarations. Figures on all controls qualify only if no model selected any.
+    pub fn fair_metrics(&self) -> Option<(bool, &Metrics)> {
+        [true, false].into_iter().find_map(|random| Some((random, self.metrics(random)?)))
     }
 
     /// Returns a warning if the test had enough findings and the model was not clearly better than
     /// random choice.
     pub fn weakness_warning(&self) -> Option<Warning> {
-        let metrics = &self
-            .performance_of(Method::Pooled)
-            .filter(|_| self.findings >= FEW_TEST_FINDINGS)?
-            .metrics;
-        weakness(
-            metrics,
-            self.cases,
-            "model",
-            &format!("On the {} test cases of its card", self.cases),
-        )
+        let (cases, findings, metrics, kind) = match &self.random {
+            Some(random) if self.model_selected > 0 => {
+                (random.cases, random.findings, random.metrics.as_ref()?, "random controls")
+            }
+            _ => (
+                self.cases,
+                self.findings,
+                &self.performance_of(Method::Pooled)?.metrics,
+                "test cases",
+            ),
+        };
+        weakness(metrics, cases, "model", &format!("On the {cases} {kind} of its card"))
+            .filter(|_| findings >= FEW_TEST_FINDINGS)
     }
 }
 
@@ -406,7 +442,7 @@ fn weakness(
     is_weak.then(|| Warning::new(Verdict::NotBetterThanRandom.name(), message))
 }
 
-fn is_clearly_below(now: Estimate, on_card: Estimate) -> bool {
+pub(crate) fn is_clearly_below(now: Estimate, on_card: Estimate) -> bool {
     let standard_error = |auc: Estimate| (auc.high.0 - auc.low.0) / (2.0 * 1.96);
     // Avoid `hypot`, which would need glibc 2.35.
     let combined_error = (standard_error(now).powi(2) + standard_error(on_card).powi(2)).sqrt();

@@ -6,10 +6,15 @@
 //! result separately for versions 1 and 2. Later versions count all of a member's results about one
 //! consignment as one case.
 
-/// The feature version with which new models are trained.
+/// The feature version with which new models are trained, unless they have a window.
 pub const FEATURE_VERSION: u64 = 3;
 
-/// A feature version from 1 to [`FEATURE_VERSION`].
+/// The feature version of a model with a [`Window`](crate::Window), which is the newest. It has the
+/// rules of version 3. The number makes an earlier release refuse the model, instead of scoring it
+/// with all results.
+pub const WINDOW_FEATURE_VERSION: u64 = 4;
+
+/// A feature version from 1 to [`WINDOW_FEATURE_VERSION`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Version(pub(crate) u64);
 

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 use crate::{
     Currency, FEATURE_VERSION, FEATURES, Feature, Head, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES,
-    Model, ModelError, Threat, model::logistic,
+    Model, ModelError, Threat, WINDOW_FEATURE_VERSION, Window, model::logistic,
 };
 
 /// Attribute with the file's SHA-256, computed with the digest itself set to zeros. It detects
@@ -29,6 +29,9 @@ const CURRENCY: &str = "precinto_currency";
 /// Attribute with the feature version. Files of versions 1 and 2 lack it, and are recognized by
 /// their feature names.
 const VERSION: &str = "precinto_feature_version";
+
+/// Attribute with the window, in months. A model without a window lacks it.
+const WINDOW: &str = "precinto_window";
 
 /// Attribute with the distributions of inputs and scores in the test period, as JSON.
 const PROFILE: &str = "precinto_profile";
@@ -140,7 +143,7 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
         let version = stated_version.parse().ok().filter(|it| Feature::for_version(*it).is_some());
         version.ok_or_else(|| {
             ModelError(format!(
-                "the model needs feature version {stated_version:?}, but this release has versions 1 to {FEATURE_VERSION}"
+                "the model needs feature version {stated_version:?}, but this release has versions 1 to {WINDOW_FEATURE_VERSION}"
             ))
         })
     };
@@ -150,6 +153,8 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
         .unwrap_or(FEATURE_VERSION);
     let is_version_assumed = stated_version.is_none() && !learner.attributes.contains_key(CHECKSUM);
     let currency = learner.attributes.get(CURRENCY).and_then(|it| Currency::parse(it));
+    let window = learner.attributes.get(WINDOW).map_or(Ok(Window::All), |it| it.parse());
+    let window = window.map_err(|error| ModelError(format!("{WINDOW} is invalid: {error}")))?;
     let read_threat_head =
         |(threat, file): (Threat, HeadFile)| match read_head(file.learner, version) {
             Ok(head) => Ok((threat, head)),
@@ -167,12 +172,17 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
         let from =
             from.ok_or_else(|| ModelError(format!("the holdout model lacks {TESTED_FROM}")))?;
         Ok((
-            Box::new(Model::new(version, currency, read_head(learner, version)?, Vec::new())),
+            Box::new(Model::new(
+                (version, window),
+                currency,
+                read_head(learner, version)?,
+                Vec::new(),
+            )),
             from,
         ))
     };
     let holdout = holdout.map(read_holdout).transpose()?;
-    let model = Model::new(version, currency, read_head(learner, version)?, threats);
+    let model = Model::new((version, window), currency, read_head(learner, version)?, threats);
     Ok(Model { is_version_assumed, profile, holdout, ..model })
 }
 
@@ -331,6 +341,9 @@ fn finish(mut file: Value, model: &Model) -> Vec<u8> {
     let zero_checksum = Hash::ZERO.to_hex();
     attributes[CHECKSUM] = json!(zero_checksum);
     attributes[VERSION] = json!(model.version.to_string());
+    if let Some(months) = model.window.months() {
+        attributes[WINDOW] = json!(months.to_string());
+    }
     if let Some(currency) = model.currency {
         attributes[CURRENCY] = json!(currency);
     }

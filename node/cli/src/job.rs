@@ -11,6 +11,7 @@ use zeroize::Zeroizing;
 
 const _: () =
     assert!(limits::MAX_TRAINING_TREES == MAX_TREES && limits::MAX_TRAINING_DEPTH == MAX_DEPTH);
+const _: () = assert!(limits::MAX_TRAINING_WINDOW == precinto_analytics::Window::MAX_MONTHS);
 
 /// The job's nice value is this much higher than the node's. When the node is busy, the job gets
 /// about a tenth of a core.

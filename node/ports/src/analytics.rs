@@ -1,11 +1,11 @@
 //! `AnalyticsPort`: training data, scoring and the evaluation of risk models.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};
 
 use precinto_protocol::{
     aeo::Date,
     hash::Hash,
-    records::{RecordId, Version},
+    records::{Month, RecordId, Version},
 };
 use precinto_records::{Declaration, Facts};
 use serde::Serialize;
@@ -28,13 +28,16 @@ pub trait AnalyticsPort: Send + Sync + 'static {
     /// Compares a risk model's training data with the results that may be used now.
     fn model_health(&self, id: RecordId) -> PortFuture<'_, ModelHealth>;
 
+    /// Describes the fields that have vanished from the arriving declarations, if there are any.
+    fn vanished_fields(&self) -> Option<String>;
+
     /// Tests one or two risk models on the member's own control results.
     fn evaluate(&self, query: EvaluationQuery) -> PortFuture<'_, serde_json::Value>;
 
     /// Returns the exchange rates and HS correlations that the member's models use.
     fn tables(&self) -> PortFuture<'_, serde_json::Value>;
 
-    /// Checks that this node can score with a registered model.
+    /// Checks that the member's nodes can score with a registered model, before its activation.
     fn check_model(&self, id: RecordId) -> PortFuture<'_, ()>;
 
     /// Checks that a registered model is external, which means that it runs outside the node.
@@ -45,7 +48,12 @@ pub trait AnalyticsPort: Send + Sync + 'static {
     fn check_card(&self, card: String) -> PortFuture<'_, ()>;
 
     /// Returns the hit rates of one member or of all, and whether the node has counted all results.
-    fn hit_rates(&self, member: Option<String>) -> PortFuture<'_, (Vec<HitRateRow>, bool)>;
+    /// The rates are complete from `first_month` on.
+    fn hit_rates(
+        &self,
+        member: Option<String>,
+        first_month: Month,
+    ) -> PortFuture<'_, (Vec<HitRateRow>, bool)>;
 }
 
 /// A query for a page of training data.
@@ -53,6 +61,8 @@ pub trait AnalyticsPort: Send + Sync + 'static {
 pub struct ResultsQuery {
     /// Owner of the results; all members if `None`.
     pub member: Option<String>,
+    /// Public months of the controls.
+    pub months: RangeInclusive<Month>,
     /// Cursor from the previous page.
     pub after: Option<String>,
     /// Maximum number of results.
@@ -108,7 +118,8 @@ pub struct EvaluationQuery {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct ModelStanding {
     /// `works`, `too-few-cases`, `not-better-than-random` or `worse-than-card`. It is `pending`
-    /// while the node tests the model on new results, and `unknown` if the test failed.
+    /// while the node tests the model on new results, and `unknown` if the test failed, or runs only
+    /// on request.
     #[schema(example = "works")]
     pub verdict: &'static str,
     /// The verdict and its figures in English.
@@ -218,7 +229,8 @@ pub struct ModelHealth {
     /// data.
     pub new_members: Vec<String>,
     /// Warnings: `not-better-than-random`, `worse-than-card`, `scores-not-recorded`,
-    /// `not-evaluated`, `uncovered-data`, `expired-data`, `new-members`.
+    /// `not-evaluated`, `random-among-the-rest`, `uncovered-data`, `expired-data`, `new-members`,
+    /// `thin-window`.
     pub warnings: Vec<ModelWarning>,
     /// Whether the model still works.
     #[schema(required = false)]

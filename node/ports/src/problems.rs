@@ -152,6 +152,9 @@ codes! {
     ExpiryPostponed, "expiry-postponed", Warning,
         "Own records have passed their retention period, but the node does not let them expire",
         "If open withholdings cite results, a supervisor lists them with `precinto record retention control-result`, and holds each or erases its grounds. Otherwise start the member's other nodes, and run `precinto exchange status`";
+    VanishedFields, "vanished-fields", Warning,
+        "Most arriving declarations lack a field on which the active risk model relies, so the scores have shifted",
+        "Repair the system that sends the declarations. The problem ends after a few hundred complete declarations, or after a day without any";
     BackupOverdue, "backup-overdue", Warning,
         "The last good backup is older than `backup.max_age_hours`",
         "Check `systemctl status 'precinto-backup@*'`, or run `precinto node backup` with `--ledger` and `--check`";

@@ -224,6 +224,10 @@ pub struct HitRateRow {
     /// Number of selected consignments whose result does not say whether the goods were in order,
     /// for example because the officer dismissed the suspicion or checked only documents.
     pub unlabelled: u64,
+    /// For random controls, the number of `controls` that name each model in `selection.model`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(required = false)]
+    pub named_models: BTreeMap<String, u64>,
 }
 
 /// The number of control results that have the same month, member and finding, and the same value

@@ -65,6 +65,7 @@ impl Schema {
         schema!(Model, "model", 4, "pooled"),
         schema!(Model, "model", 5, "pooled"),
         schema!(Model, "model", 6, "pooled"),
+        schema!(Model, "model", 7, "pooled"),
     ];
 
     /// Returns the schema version for new records of a type.

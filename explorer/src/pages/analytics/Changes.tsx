@@ -1,6 +1,6 @@
 /** The buttons with which a supervisor activates, approves and retires a model. */
 import { useQuery } from "@tanstack/react-query";
-import { type ReactElement, type ReactNode, useState } from "react";
+import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
 import { api, ApiError, requireCommitted, ok, queries, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
@@ -10,6 +10,7 @@ import { FormDialog } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
 import { type ComparableModel, isComparable, isExternal, type Model, modelInUse, MODELS_QUERY } from "./card";
 import { CardTest } from "./External";
+import { retryWhileBusy } from "./requests";
 import { SameCases } from "./SameCases";
 import { CardWarnings, HealthWarnings, HealthVerdict } from "./Warnings";
 
@@ -25,13 +26,18 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
   // An older version of the `models` contract cannot store a reason. The form then offers to activate the model without
   // one.
   const [isContractOutdated, setContractOutdated] = useState(false);
+  const waiting = useRef<AbortController>(undefined);
+  useEffect(() => () => waiting.current?.abort(), [open]);
   const action = model.card.external ? "approve" : "activate";
   const title = t(`${action}Named`, { name: model.card.reference });
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { id: model.id } };
     const body = isContractOutdated ? {} : draft.value;
     try {
-      requireCommitted(await ok(api.POST(`/v1/records/model/{id}/${action}`, { params, body })));
+      // The node first loads the rates of a new window. Closing the dialog ends the wait.
+      const request = () => ok(api.POST(`/v1/records/model/{id}/${action}`, { params, body }));
+      waiting.current = new AbortController();
+      requireCommitted(await retryWhileBusy(request, waiting.current.signal));
     } catch (error) {
       if (error instanceof ApiError && error.code === "contract-outdated" && action === "activate")
         setContractOutdated(true);

@@ -111,6 +111,7 @@ function CardComparison({ pair }: { pair: Pair }): ReactElement {
           ({ parameters }) =>
             parameters.learning_rate && format.number(Number(parameters.learning_rate), { maximumFractionDigits: 4 }),
         ),
+        builtIn(t("window"), ({ window }) => (window ? t("windowMonths", { count: window }) : t("windowAll"))),
         builtIn(t("featureVersion"), (card) => card.feature_version),
         builtIn(t("currency"), (card) => card.currency),
         builtIn(

@@ -5,8 +5,10 @@
 import * as Plot from "@observablehq/plot";
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
-import { api, ok, type Schemas } from "../../api/client";
+import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
+import { RecentMonths } from "../../shared/RecentMonths";
+import { INDEXING_POLL_MS, loadSummary } from "../../shared/summary";
 import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Empty, Loaded, Note } from "../../ui/feedback";
@@ -21,7 +23,6 @@ import { useMetricFormat } from "./card";
 type Rate = Schemas["HitRateRow"];
 type Counts = Pick<Rate, "controls" | "findings">;
 
-const INDEXING_POLL_MS = 1_000;
 /** The chart shows this many months; its table shows all. */
 const CHARTED_MONTHS = 12;
 
@@ -35,15 +36,16 @@ export default function HitRate(): ReactElement {
   const t = useText("analytics");
   const chartText = useText("resultCharts");
   const { member } = useSession();
-  const { model } = useFilters("model").value;
+  const { model, months } = useFilters("model", "months").value;
   const query = useQuery({
-    queryKey: ["control-results", "hit-rates"],
-    queryFn: () => ok(api.GET("/v1/records/control-result/summary", { params: { query: { member } } })),
+    queryKey: ["control-results", "hit-rates", months],
+    queryFn: () => loadSummary({ member, months }),
     refetchInterval: ({ state }) => (state.data?.indexing ? INDEXING_POLL_MS : false),
   });
   return (
     <Loaded query={query}>
-      {({ hit_rates, indexing }) => {
+      {(summary) => {
+        const { hit_rates, indexing } = summary;
         // Newest month first; within a month, the random controls come last.
         const rates = hit_rates.toReversed();
         const usedModels = rates.flatMap((it) => (it.controls > 0 && it.model) || []);
@@ -51,6 +53,7 @@ export default function HitRate(): ReactElement {
         return (
           <>
             {indexing && <Note tone="suspended">{chartText("counting")}</Note>}
+            <RecentMonths summary={summary} />
             {!indexing && model && !requestedModel && <Note>{t("modelUnused", { name: model })}</Note>}
             {!indexing && rates.length === 0 && <Empty>{t("noHitRates")}</Empty>}
             {rates.length > 0 && <MonthlyChart rates={rates} model={requestedModel ?? usedModels[0]} />}
@@ -137,6 +140,13 @@ function MonthlyChart({ rates, model }: { rates: Rate[]; model: string | undefin
               { title: t("selectedBy"), text: name },
               { title: t("hitRate"), numeric: true, text: formatRate },
               { title: t("noOutcome"), numeric: true, text: (it) => format.number(it.unlabelled) },
+              {
+                title: t("namingModel"),
+                text: ({ named_models = {} }) =>
+                  Object.entries(named_models)
+                    .map(([model, count]) => `${model}: ${format.number(count)}`)
+                    .join(", "),
+              },
             ]}
           />
         }

@@ -20,6 +20,7 @@ import {
   imageCountOf,
   isComparable,
   isDetector,
+  isInconclusive,
   type Model,
   MODELS_QUERY,
   recallOf,
@@ -38,6 +39,7 @@ import { AgreementLink } from "./parts";
 import { Importance, Performance } from "./Performance";
 import { Segments } from "./Segments";
 import SinceTraining from "./SinceTraining";
+import { Thresholds } from "./Thresholds";
 import { ModelWarnings } from "./Warnings";
 
 type Version = Schemas["RecordAnswer"] & Schemas["ActivationReason"];
@@ -82,7 +84,7 @@ function useSentences(card: Card | undefined): { summary?: string; result?: stri
   const summary = t("summary", { ...parameters, from: format.day(data.from), until: format.day(data.until) });
   const recallSentence = (basis: string, recall: string | undefined): string =>
     t("finds", { basis, budget: percent(DEFAULT_BUDGET_PERCENT / 100), recall: percent(recall) });
-  if (!evaluation) return { summary };
+  if (!evaluation || isInconclusive(card)) return { summary };
   // `random` has the test results on randomly selected controls. It lacks `metrics` if there were too few.
   const { random, basis } = evaluation;
   if (random?.metrics)
@@ -137,6 +139,7 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
                   <Performance evaluation={riskCard.evaluation} card={riskCard} />
                 </>
               )}
+              {riskCard?.thresholds && <Thresholds {...riskCard.thresholds} />}
               {riskCard && (
                 <Section title={t("calibration")}>
                   <p>{riskCard.calibration ? t("calibrated", riskCard.calibration) : t("uncalibrated")}</p>
@@ -269,6 +272,7 @@ function Lineage({ card }: { card: Card }): ReactElement {
         [t("trained"), <Time at={card.trained} />],
         [t("engine"), card.engine],
         [t("learningRate"), rate && format.number(Number(rate), { maximumFractionDigits: 4 })],
+        [t("window"), riskCard?.window && t("windowMonths", { count: riskCard.window })],
         [t("featureVersion"), riskCard?.feature_version],
         [t("currency"), riskCard?.currency],
         [t("backbone"), classifier?.backbone.name],

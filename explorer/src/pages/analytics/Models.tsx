@@ -18,6 +18,7 @@ import {
   isClassifier,
   isComparable,
   isExternal,
+  isInconclusive,
   isRiskModel,
   type Model,
   MODELS_QUERY,
@@ -126,8 +127,17 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
   const [limit, setLimit] = useState(MODELS_PER_PAGE);
   const rows = models.filter((it, index) => index < limit || it.status === "active");
   const budget = percent(DEFAULT_BUDGET_PERCENT / 100);
-  function recallOnRandomControls({ evaluation }: RiskCard): string {
-    const { random } = evaluation ?? {};
+  function recallOnAllControls(card: RiskCard): string {
+    const { evaluation } = card;
+    if (isInconclusive(card)) return t("inconclusive");
+    if (evaluation?.model_selected) return t("selectedByModel");
+    return (
+      percent(recallOf(evaluation, "pooled")) + (evaluation?.basis === "truth" ? ` (${t("sampleDeclarations")})` : "")
+    );
+  }
+  function recallOnRandomControls(card: RiskCard): string {
+    if (isInconclusive(card)) return t("inconclusive");
+    const { random } = card.evaluation ?? {};
     return random && !random.metrics
       ? t("tooFew")
       : percent(atBudget(random?.metrics, DEFAULT_BUDGET_PERCENT)?.recall.value);
@@ -159,9 +169,7 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
           {
             title: t("foundAt", { budget, basis: "controls" }),
             numeric: true,
-            text: ({ card: { evaluation } }) =>
-              percent(recallOf(evaluation, "pooled")) +
-              (evaluation?.basis === "truth" ? ` (${t("sampleDeclarations")})` : ""),
+            text: ({ card }) => recallOnAllControls(card),
           },
           { title: t("sinceTraining"), cell: (it) => <VerdictCell model={it} /> },
           { title: t("warnings"), numeric: true, cell: (it) => <WarningsCell model={it} /> },

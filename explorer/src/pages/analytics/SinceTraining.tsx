@@ -10,7 +10,7 @@ import { Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
 import css from "./analytics.module.css";
-import { atBudget, DEFAULT_BUDGET_PERCENT, metricsOf, type TestedCard, useMetricFormat } from "./card";
+import { atBudget, DEFAULT_BUDGET_PERCENT, isInconclusive, metricsOf, type TestedCard, useMetricFormat } from "./card";
 import { RecoveredMoney, Threats } from "./Heads";
 import { Interval } from "./parts";
 import { Performance } from "./Performance";
@@ -153,7 +153,8 @@ function MonthlyAucChart({ modelReview, card }: { modelReview: ModelReview; card
   const end = Math.max(...rows.map(x)) + 1;
   const step = Math.ceil((end - first) / MAX_MONTH_LABELS);
   const randomMetrics = card.evaluation?.random?.metrics;
-  const cardAuc = (randomMetrics ?? metricsOf(card.evaluation))?.auc.value;
+  const otherMetrics = card.evaluation?.model_selected ? undefined : metricsOf(card.evaluation);
+  const cardAuc = isInconclusive(card) ? undefined : (randomMetrics ?? otherMetrics)?.auc.value;
   const cardBasis = card.external ? "fair" : (card.evaluation?.basis ?? "");
   const guides = [
     { y: 0.5, name: t("method.random"), style: GUIDE },

@@ -6,13 +6,14 @@ import { api, ApiError, ok, queries } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useFormat, useText } from "../../text";
 import { ErrorNote, Note, Progress } from "../../ui/feedback";
-import { Button, Check, Input } from "../../ui/fields";
+import { Button, Check, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions, Row } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { type Model, MODELS_QUERY } from "./card";
 
 const POLL_MS = { running: 1_000, idle: 5_000 };
+const WINDOW_MONTHS = [3, 6, 12, 24, 36, 60];
 const JOB_QUERY_KEY = ["training"];
 
 // Mark the request as a background request, so that polling does not keep the session alive.
@@ -121,8 +122,8 @@ function JobNote({ job, model }: { job: Job; model: Model | undefined }): ReactE
 function StartDialog({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("analytics", "common");
   // `incomplete` starts the training without waiting for partners' results that have not arrived.
-  const draft = useDraft("training", { name: "risk", trees: "", depth: "", rate: "", incomplete: false });
-  const { name, trees, depth, rate, incomplete } = draft.value;
+  const draft = useDraft("training", { name: "risk", trees: "", depth: "", rate: "", window: "", incomplete: false });
+  const { name, trees, depth, rate, window, incomplete } = draft.value;
   async function submit(): Promise<void> {
     // Empty fields are omitted, so that the node applies its defaults.
     const optionalNumber = (text: string): number | undefined => (text ? Number(text) : undefined);
@@ -131,6 +132,7 @@ function StartDialog({ onClose }: { onClose: () => void }): ReactElement {
       trees: optionalNumber(trees),
       depth: optionalNumber(depth),
       learning_rate: optionalNumber(rate),
+      window: window || undefined,
       incomplete,
     };
     try {
@@ -152,6 +154,16 @@ function StartDialog({ onClose }: { onClose: () => void }): ReactElement {
         <Input label={t("depth")} {...settingProps} min={1} max={10} {...draft.bind("depth")} />
         <Input label={t("learningRate")} {...settingProps} min={0.0001} max={1} step="any" {...draft.bind("rate")} />
       </Row>
+      <Select
+        label={t("window")}
+        hint={t("windowHint")}
+        blank={t("default")}
+        options={[
+          ...WINDOW_MONTHS.map((count): [string, string] => [String(count), t("windowMonths", { count })]),
+          ["all", t("windowAll")],
+        ]}
+        {...draft.bind("window")}
+      />
       <Check label={t("trainIncomplete")} checked={incomplete} onChange={(it) => draft.set({ incomplete: it })} />
     </FormDialog>
   );

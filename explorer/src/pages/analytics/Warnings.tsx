@@ -44,6 +44,8 @@ export const Warnings = ({ warnings, name }: { warnings: Warning[]; name: string
     <Message key={index} tone="suspended" translationKey={["warning", code]} name={name} message={message} />
   ));
 
+const ABOUT_ONE_TEST = ["missing-scores", "outdated-stand-in", "random-among-the-rest"];
+
 const hasHealthCheck = (model: Model): boolean => !model.card.classifier && model.status !== "withdrawn";
 
 /** While the verdict is pending, the page polls every `ms` milliseconds, at most `requests` times. */
@@ -113,8 +115,11 @@ export function HealthWarnings({
  * The verdict on the model's performance since its training. Renders nothing if a warning already states the verdict.
  */
 export function HealthVerdict({ model }: { model: Model }): ReactNode {
-  const { verdict = "", summary = "" } = useHealth(model).data?.since_training ?? {};
-  const tone = toneOf(verdict);
+  const { since_training, warnings = [] } = useHealth(model).data ?? {};
+  const { verdict = "", summary = "" } = since_training ?? {};
+  // A model that is tested only on request has the verdict `unknown` without a warning.
+  const isUntested = verdict === "unknown" && !warnings.some((it) => it.code === "not-evaluated");
+  const tone = isUntested ? "neutral" : toneOf(verdict);
   return (
     tone !== "suspended" && (
       <Message tone={tone} translationKey={["standing", verdict]} name={model.card.reference} message={summary} />
@@ -132,7 +137,8 @@ export function ReviewNotes({ review, cardWarnings }: { review: Review; cardWarn
   const format = useFormat();
   const names = review.models.flatMap((it) => (it?.holdout ? it.model : []));
   // A card's `missing-scores` counts the cases of the card's test, so it does not replace that of this evaluation.
-  const shown = cardWarnings.filter((it) => it.code !== "missing-scores");
+  // The same applies to the causes for which a test abstains.
+  const shown = cardWarnings.filter((it) => !ABOUT_ONE_TEST.includes(it.code));
   return (
     <>
       {names.length > 0 && <Note>{t("holdout", { names: format.list(names), count: names.length })}</Note>}

@@ -1,4 +1,4 @@
-/** Model cards (schemas/records/model/6.json). A card holds its fractions as decimal text. */
+/** Model cards (schemas/records/model/7.json). A card holds its fractions as decimal text. */
 import { api, ok, type Schemas } from "../../api/client";
 import { useFormat } from "../../text";
 import type { Tone } from "../../ui/marks";
@@ -33,6 +33,8 @@ export interface Evaluation {
   basis: string;
   cases: number;
   findings: number;
+  /** The number of test cases that a model selected. Figures on all cases then depend on that model. */
+  model_selected?: number;
   /**
    * The results of each method. `curve` lists the recall at evenly spaced inspection budgets. Its last entry is for a
    * budget of 100%.
@@ -85,6 +87,10 @@ export interface RiskCard extends CommonCard {
   classifier?: undefined;
   external?: undefined;
   feature_version: number;
+  /** The months before the current one from which the model learns; absent if it uses all results. */
+  window?: number;
+  /** The scores that select a share of all declarations, and the number of test cases on which they rest. */
+  thresholds?: { cases: number; budgets: { percent: number; score: string; share: Estimate }[] };
   parameters: { trees: number; depth: number; learning_rate?: string };
   /** The SHA-256 of the feature table of an imported model. */
   table?: string;
@@ -117,6 +123,10 @@ export interface RiskCard extends CommonCard {
   calibration?: { controls: number; findings: number };
   threats?: ThreatHead[];
 }
+
+/** Whether the card's test is that of an outdated holdout model, and says nothing about the model itself. */
+export const isInconclusive = ({ warnings }: { warnings: Warning[] }): boolean =>
+  warnings.some((it) => it.code === "outdated-stand-in");
 
 /** Returns the unit in which a card counts the findings of its training data. */
 export const findingsUnit = (card: RiskCard): "rows" | "results" => (card.feature_version === 1 ? "rows" : "results");

@@ -5,8 +5,9 @@
 import * as Plot from "@observablehq/plot";
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
-import { api, ok, type Schemas } from "../../api/client";
 import { useWords } from "../../records/words";
+import { RecentMonths } from "../../shared/RecentMonths";
+import { INDEXING_POLL_MS, loadSummary, type Summary } from "../../shared/summary";
 import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Empty, Loaded, Note } from "../../ui/feedback";
@@ -20,9 +21,6 @@ import css from "./controls.module.css";
 import { monthsOf } from "./months";
 import { Seized } from "./Seized";
 
-type Summary = Schemas["ControlSummary"];
-
-const INDEXING_POLL_MS = 1_000;
 const COLOURS = { targeted: "var(--action)", random: "var(--suspended)" };
 const RATE_MARGINS = { marginLeft: 48, marginRight: 104 };
 /** The width in pixels that the label of one month needs on an axis. */
@@ -38,12 +36,11 @@ export default function Charts(): ReactElement {
   const t = useText("resultCharts");
   const c = useText("common");
   const members = useMembers();
-  const filters = useFilters("member", "from", "until");
+  const filters = useFilters("member", "from", "until", "months");
   const format = useFormat();
   const query = useQuery({
     queryKey: ["controls", "summary", filters.value],
-    queryFn: () =>
-      ok(api.GET("/v1/records/control-result/summary", { params: { query: { ...filters.value, hit_rates: false } } })),
+    queryFn: () => loadSummary({ ...filters.value, hit_rates: false }),
     refetchInterval: ({ state }) => (state.data?.indexing ? INDEXING_POLL_MS : false),
   });
   return (
@@ -62,6 +59,7 @@ export default function Charts(): ReactElement {
         {(summary) => (
           <>
             {summary.indexing && <Note tone="suspended">{t("counting")}</Note>}
+            <RecentMonths summary={summary} />
             {summary.left_out?.length ? (
               <Note>
                 {t("leftOut", {

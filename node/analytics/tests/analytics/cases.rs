@@ -1,6 +1,7 @@
 //! Several results about one consignment, and results that arrive late.
 
 use precinto_analytics::{Consignment, History, Input, card::Method};
+use precinto_protocol::records::Month;
 use serde_json::{Value, json};
 
 use crate::{OWN, chance, history_of, input, result, set_of, train, warnings};
@@ -20,7 +21,7 @@ fn own(documents: &[Value]) -> Vec<Input> {
 }
 
 fn cases(inputs: &[Input]) -> u64 {
-    history_of(inputs).members().map(|it| it.1).sum()
+    history_of(inputs).members(Month(0)).map(|it| it.1).sum()
 }
 
 #[test]
@@ -71,7 +72,7 @@ fn counts_after_any_changes_equal_those_of_the_remaining_results() {
                 .1
                 .map(f32::to_bits)
         };
-        (history.members().map(|it| it.1).sum::<u64>(), Vec::from_iter((0..20).map(of)))
+        (history.members(Month(0)).map(|it| it.1).sum::<u64>(), Vec::from_iter((0..20).map(of)))
     };
     let mut history = history_of(&all);
     for (at, it) in all.iter().enumerate().take(90) {

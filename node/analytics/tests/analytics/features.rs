@@ -1,6 +1,8 @@
 //! Features and counts.
 
+use precinto_analytics::Window;
 use precinto_analytics::{Consignment, FEATURES, History, Input, TrainingRecords, TrainingSet};
+use precinto_protocol::records::Month;
 use precinto_protocol::{cbor, proof::trace::Manifest};
 use serde_json::{Value, json};
 
@@ -73,10 +75,15 @@ fn a_row_sees_neither_its_own_day_nor_a_late_entry() {
     });
     let cases: Vec<_> = cases.iter().collect();
     let rates = |version| {
-        History::default().replay(all.iter().map(Input::history_entry), &cases, |history, day| {
-            let scorer = history.scorer_for_version(version, None, OWN);
-            day.iter().map(|at| scorer.features_by_line(cases[*at])[0].1[3]).collect()
-        })
+        History::default().replay(
+            all.iter().map(Input::history_entry),
+            Window::All,
+            &cases,
+            |history, day| {
+                let scorer = history.scorer_for_version(version, None, OWN);
+                day.iter().map(|at| scorer.features_by_line(cases[*at])[0].1[3]).collect()
+            },
+        )
     };
     // (findings / overall rate + 10) / (controls + 10), where the overall rate is (findings + 1) /
     // (controls + 2).
@@ -103,7 +110,7 @@ fn removing_results_undoes_adding_them() {
     assert!(features(&history) == features(&history_of(&half)) && features(&history) != before);
     half.iter().for_each(|it| history.remove(it.history_entry().0));
     assert!(features(&history) == features(&History::default()));
-    assert_eq!(history.members().count(), 0);
+    assert_eq!(history.members(Month(0)).count(), 0);
 }
 
 #[test]
@@ -155,7 +162,11 @@ fn health_warns_of_lost_records_and_of_new_members() {
     let health_after_expiry = |history: &History, expired: usize| {
         let expired = POOLED.records().into_iter().take(expired);
         let expired = expired.map(|it| precinto_analytics::Fingerprint::from_record(&it)).collect();
-        trained_on.health(history, &trained_on.count_missing(history, &expired))
+        trained_on.health(
+            history,
+            Month(0),
+            &trained_on.count_missing((history, &Default::default()), &expired),
+        )
     };
     let health = |history: &History| health_after_expiry(history, 0);
     let without = |lost: usize| {

@@ -106,7 +106,7 @@ fn only_a_file_of_other_software_takes_its_feature_version_from_its_table() {
     assert_eq!(version(&stating("2"), 3), Ok([2, 2]));
     assert_eq!(version(&foreign().to_string(), 3), Ok([2, 3]));
     assert_eq!(version(&foreign().to_string(), 1), Ok([2, 2]), "version 1 has other columns");
-    assert!(version(&stating("4"), 3).unwrap_err().contains("needs feature version \"4\""));
+    assert!(version(&stating("5"), 3).unwrap_err().contains("needs feature version \"5\""));
     assert!(version(&stating("1"), 3).unwrap_err().contains("feature names must be"));
 }
 

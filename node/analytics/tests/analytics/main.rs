@@ -8,10 +8,12 @@ mod firms;
 mod real_data;
 mod recounting;
 mod replacement;
+mod retraining;
 mod review;
 mod scoring;
 mod shapes;
 mod training;
+mod windows;
 
 use std::sync::{Arc, LazyLock};
 

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use precinto_analytics::{
     Assignment, ControlResult, External, Fingerprint, History, ModelDescription, Period,
-    PublishedTables, Review, Verdict, card::Evaluation,
+    PublishedTables, Review, Verdict,
+    card::{Evaluation, Warning},
 };
 use precinto_protocol::{
     aeo::{DAY_MS, Date},
@@ -23,20 +24,23 @@ const AUC_70: f64 = 0.742;
 const AUC_75: f64 = 0.954;
 const AUC_90: f64 = 1.812;
 
-struct Generator(u64);
+pub(crate) struct Generator(pub(crate) u64);
 
 impl Generator {
-    fn uniform(&mut self) -> f64 {
+    pub(crate) fn uniform(&mut self) -> f64 {
         self.0 =
             self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         ((self.0 >> 11) as f64 + 0.5) / (1u64 << 53) as f64
     }
 
+    pub(crate) fn normal(&mut self) -> f64 {
+        let angle = std::f64::consts::TAU * self.uniform();
+        (-2.0 * self.uniform().ln()).sqrt() * angle.cos()
+    }
+
     /// Returns a normally distributed score, scaled into the range from 0 to 1.
     fn score(&mut self, distance: f64, is_irregular: bool) -> f64 {
-        let angle = std::f64::consts::TAU * self.uniform();
-        let noise = (-2.0 * self.uniform().ln()).sqrt() * angle.cos();
-        0.5 + (noise + distance * f64::from(is_irregular)) / 20.0
+        0.5 + (self.normal() + distance * f64::from(is_irregular)) / 20.0
     }
 }
 
@@ -138,6 +142,59 @@ fn with_few_random_controls_the_comparison_abstains_and_says_what_it_needs() {
     assert!((needed.random_controls as f64 - expected).abs() <= 1.0, "{needed} {expected}");
     let selected = review.models[0].selected.months.values().map(|it| it.cases);
     assert_eq!(selected.sum::<u64>(), review.left_out);
+}
+
+/// Simulates 180 days in which `old/1` selects the highest 5 % of each day's declarations. It knows
+/// half of the fraud very well, and the challenger has only a weak sign of all. `is_draw_first` says
+/// of each day whether the random controls come from all declarations.
+fn compare_with_a_broad_challenger(is_draw_first: fn(u32) -> bool) -> Review {
+    let mut generator = Generator(4);
+    let mut history = History::default();
+    let mut scores = BTreeMap::new();
+    for day in 0..180 {
+        let mut declared = Vec::from_iter((0..200).map(|_| {
+            let is_irregular = generator.uniform() < 0.09;
+            let distance = if generator.uniform() < 0.5 { 3.5 } else { 0.4 };
+            (generator.score(distance, is_irregular), is_irregular)
+        }));
+        declared.sort_by(|a, b| b.0.total_cmp(&a.0));
+        for (rank, (score, is_irregular)) in (0..).zip(declared) {
+            let is_random = generator.uniform() < 0.05 && (rank >= 10 || is_draw_first(day));
+            if is_random || rank < 10 {
+                let selection = (if is_random { "random" } else { "model" }, "old/1", score);
+                let input = input(OWN, &control(day * 200 + rank, day, is_irregular, selection));
+                let (record, result) = input.history_entry();
+                history.insert(record, result.clone());
+                scores.insert(record, generator.score(AUC_70, is_irregular));
+            }
+        }
+    }
+    review(&history, vec![external("new/1", 0, None), external("old/1", 1, None)], Some(&scores))
+}
+
+#[test]
+fn random_controls_that_were_drawn_among_the_rest_are_no_fair_cases() {
+    let warns = |warnings: &[Warning]| warnings.iter().any(|it| it.code == "random-among-the-rest");
+    let first = compare_with_a_broad_challenger(|_| true);
+    assert!(first.difference.unwrap().auc.high.0 < 0.0 && !warns(&first.warnings));
+
+    let among_the_rest = compare_with_a_broad_challenger(|_| false);
+    let in_use = &among_the_rest.models[1];
+    assert_eq!(
+        (among_the_rest.cases, &among_the_rest.difference, among_the_rest.needed),
+        (0, &None, None)
+    );
+    assert!(warns(&among_the_rest.warnings) && warns(&in_use.judgement.warnings));
+    assert_eq!(
+        (in_use.judgement.verdict, &in_use.evaluation),
+        (Verdict::Works, &None),
+        "by its hit rate"
+    );
+
+    let corrected = compare_with_a_broad_challenger(|day| day >= 90);
+    assert!(corrected.from.starts_with("2025-04"), "{}", corrected.from);
+    assert!(warns(&corrected.warnings) && !warns(&corrected.models[1].judgement.warnings));
+    assert!(corrected.difference.unwrap().auc.value.0 < 0.0);
 }
 
 /// Returns 400 random controls of one day, of which a fifth are irregular.

@@ -36,16 +36,17 @@ fn set(results: &[Value]) -> TrainingSet {
     set_of(results.iter().map(|it| input(OWN, it)).collect()).unwrap()
 }
 
-fn registered(
+pub(crate) fn registered(
     name: &str,
     set: &TrainingSet,
-    TrainingOutput { file, evaluation, .. }: TrainingOutput,
+    TrainingOutput { file, evaluation, thresholds, .. }: TrainingOutput,
 ) -> (Vec<u8>, Card) {
     let listed = json!({"sha256": "", "bytes": 0, "media_type": ""});
     let card = json!({
         "reference": name, "trained": "", "engine": "", "feature_version": FEATURE_VERSION,
         "parameters": {"trees": 0, "depth": 0}, "file": listed, "manifest": listed, "manifest_root": "",
         "data": set.data_summary(), "importance": [], "evaluation": evaluation, "warnings": [],
+        "thresholds": thresholds,
     });
     (file, serde_json::from_value(card).unwrap())
 }
@@ -265,12 +266,19 @@ fn two_models_are_compared_on_cases_that_neither_has_seen() {
 
     let recent = trained("risk/3", &all[..800]);
     let compared = review(&all, &[&new, &recent], Period::default());
-    assert_eq!(Vec::from_iter(compared.models.iter().map(|it| it.holdout)), [true, false]);
-    assert!(
-        compared.from > recent.1.data.until && compared.difference.is_some(),
-        "{}",
-        compared.from
+    assert_eq!(
+        (compared.difference, codes(compared.warnings)),
+        (None, vec!["outdated-stand-in".into()])
     );
+
+    // A stand-in decides against its model if the other model still works, or has the same data.
+    let steady = [first.clone(), year(0, 1, heavy)].concat();
+    let misled = trained("risk/4", &[year(0, 0, light), year(0, 1, light)].concat());
+    for (other, stand_ins) in [(&old, [true, false]), (&trained("risk/5", &steady), [true, true])] {
+        let compared = review(&steady, &[&misled, other], Period::default());
+        assert_eq!(Vec::from_iter(compared.models.iter().map(|it| it.holdout)), stand_ins);
+        assert!(compared.difference.unwrap().auc.high.0 < 0.0);
+    }
 
     let [from, until] = ["2025-01-01", "2026-02-28"].map(Date::parse);
     let period = review(&[all, year(0, 2, light)].concat(), &[&old], Period { from, until });

@@ -162,6 +162,9 @@ pub const MAX_TRAINING_TREES: usize = 2000;
 /// Maximum tree depth of a training job. A model file cannot hold deeper trees.
 pub const MAX_TRAINING_DEPTH: usize = 10;
 
+/// Longest window of a training job, in months.
+pub const MAX_TRAINING_WINDOW: u16 = 600;
+
 /// Maximum length of the reason for a model's activation, in characters. Every member's ledger
 /// stores the encrypted text permanently.
 pub const MAX_REASON_CHARACTERS: usize = 500;

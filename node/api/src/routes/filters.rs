@@ -1,8 +1,10 @@
 //! Validation of list filters. A filter that cannot match is an error: an empty list would imply
 //! that nothing exists.
 
+use std::ops::RangeInclusive;
+
 use precinto_ports::NodePort;
-use precinto_protocol::identity::MemberId;
+use precinto_protocol::{identity::MemberId, records::Month};
 use precinto_records::nearest;
 
 use crate::error::{ApiError, Cause};
@@ -102,4 +104,17 @@ pub(super) fn check_words(text: &str) -> Result<(), ApiError> {
         return Err(ApiError::parameter("text", "expected at least one letter or digit"));
     }
     Ok(())
+}
+
+/// Parses the parameters `from` and `until` as months. An absent one sets no limit.
+pub(crate) fn month_range(
+    from: Option<&str>,
+    until: Option<&str>,
+) -> Result<RangeInclusive<Month>, ApiError> {
+    let parse =
+        |name, text: &str| text.parse::<Month>().map_err(|error| ApiError::parameter(name, error));
+    let first = from.map_or(Ok(Month(0)), |it| parse("from", it))?;
+    let last = until.map_or(Ok(Month(u32::MAX)), |it| parse("until", it))?;
+    check_range(("from", first.0.into()), ("until", last.0.into()))?;
+    Ok(first..=last)
 }

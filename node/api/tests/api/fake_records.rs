@@ -538,6 +538,10 @@ impl AnalyticsPort for FakeRecords {
         Box::pin(async { Err(NodeError::new("unknown-model", "uy-dna has no such model")) })
     }
 
+    fn vanished_fields(&self) -> Option<String> {
+        None
+    }
+
     fn evaluate(&self, _: precinto_ports::EvaluationQuery) -> PortFuture<'_, serde_json::Value> {
         Box::pin(async { Err(NodeError::new("no-active-model", "uy-dna has no active model")) })
     }
@@ -557,6 +561,7 @@ impl AnalyticsPort for FakeRecords {
     fn hit_rates(
         &self,
         _: Option<String>,
+        _: Month,
     ) -> PortFuture<'_, (Vec<precinto_ports::HitRateRow>, bool)> {
         Box::pin(async { Ok((Vec::new(), true)) })
     }

@@ -1,5 +1,7 @@
 //! [`Entry`]: one version of a record as the vault stores it.
 
+use std::cell::RefCell;
+
 use libdeflater::{CompressionLvl, Compressor, DecompressionError, Decompressor};
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
@@ -96,11 +98,13 @@ impl Entry {
 
     /// Decompresses and decodes the output of a [`Packer`].
     pub(super) fn unpack(packed: &[u8]) -> Option<Entry> {
-        let mut unpacker = Decompressor::new();
+        thread_local! {
+            static UNPACKER: RefCell<Decompressor> = RefCell::new(Decompressor::new());
+        }
         let mut capacity = 4 * packed.len().max(64);
         loop {
             let mut content = Zeroizing::new(vec![0; capacity]);
-            match unpacker.deflate_decompress(packed, &mut content) {
+            match UNPACKER.with_borrow_mut(|it| it.deflate_decompress(packed, &mut content)) {
                 // Skip the check for canonical form: authenticated decryption already proves that
                 // this vault encoded the entry.
                 Ok(size) => return minicbor::decode(&content[..size]).ok(),

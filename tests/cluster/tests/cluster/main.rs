@@ -78,3 +78,4 @@ mod training;
 mod vaults;
 mod verifying;
 mod webhooks;
+mod windows;

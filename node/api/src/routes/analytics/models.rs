@@ -37,7 +37,9 @@ pub(crate) struct ModelActivationForm {
 /// Activates a risk model for the member and retires the previously active model.
 ///
 /// Requires the role `supervisor`. The caller must not be the model's author. The node first checks
-/// that it can load the model. The `reason` appears in the version history of the model's record.
+/// that it can load the model. If the model's window differs from the active model's, the node also
+/// loads its rates, and responds with `rates-loading` meanwhile. A model with a window fails with
+/// `sibling-outdated` while another node of the member runs an earlier release. The `reason` appears in the version history of the model's record.
 /// If the channel's `models` contract is too old to store a reason, a request with one fails with
 /// `contract-outdated`.
 #[utoipa::path(

@@ -3,7 +3,7 @@
 use axum::{Json, extract::State};
 use precinto_ports::{ReadContext, ResultsPage, ResultsQuery, TrainingResult, codes};
 use precinto_protocol::agreements::{RecordRef, reading::Content};
-use precinto_records::RecordType;
+use precinto_records::{Facts, RecordType};
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
@@ -12,7 +12,10 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
-    routes::{filters::check_member, records::check_reader},
+    routes::{
+        filters::{check_member, month_range},
+        records::check_reader,
+    },
     state::AppState,
 };
 
@@ -26,6 +29,10 @@ const MAX_RESULTS: usize = 1000;
 pub(crate) struct ResultsParams {
     /// Only the results of this member.
     member: Option<String>,
+    /// First month of the controls, `YYYY-MM`, in the local time of each control.
+    from: Option<String>,
+    /// Last month of the controls, `YYYY-MM`.
+    until: Option<String>,
     /// Pagination cursor: `next` from the previous page.
     cursor: Option<String>,
     /// Maximum page size: 1 to 1000, default 1000.
@@ -64,6 +71,9 @@ struct ResultAnswer {
     commitment: String,
     /// Ledger time of the version, Unix time in milliseconds.
     recorded_ms: u64,
+    /// Month of the control, `YYYY-MM`. It is public, and decides which windows include the result.
+    #[schema(example = "2026-03")]
+    month: Option<String>,
     /// The agreement that allows training; absent if the caller's member owns the result.
     agreement: Option<String>,
     /// Whether the agreement shares only the controls that had a finding. Do not use such results
@@ -86,6 +96,11 @@ impl TryFrom<TrainingResult> for ResultAnswer {
             )
         })?;
         Ok(ResultAnswer {
+            month: if let Facts::Control(it) = &version.facts {
+                Some(it.month.to_string())
+            } else {
+                None
+            },
             member: version.member,
             id: version.id.to_string(),
             version: version.number,
@@ -116,14 +131,20 @@ pub(crate) async fn list(
 ) -> Result<Json<ResultsAnswer>, ApiError> {
     let record_type = RecordType::ControlResult;
     check_reader(&caller, record_type)?;
-    let ResultsParams { member, cursor, limit, outline, export } = params;
+    let ResultsParams { member, from, until, cursor, limit, outline, export } = params;
     let limit = limit.unwrap_or(MAX_RESULTS);
     if !(1..=MAX_RESULTS).contains(&limit) {
         return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_RESULTS}")));
     }
     check_member(&*state.node, "member", member.as_deref()).await?;
-    let audit_params = json!({ "member": member, "outline": outline, "export": export });
-    let query = ResultsQuery { member, after: cursor, limit, omits_documents: outline };
+    let months = month_range(from.as_deref(), until.as_deref())?;
+    let mut audit_params = json!({ "member": member, "outline": outline, "export": export });
+    for (name, month) in [("from", from), ("until", until)] {
+        if let Some(month) = month {
+            audit_params[name] = month.into();
+        }
+    }
+    let query = ResultsQuery { member, months, after: cursor, limit, omits_documents: outline };
     let ResultsPage { results, next } = state.analytics.training_results(query).await?;
     audit.record(audit_params, None, results.len())?;
     let records_read = results.iter().filter(|it| it.document.is_some());

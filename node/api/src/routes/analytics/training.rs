@@ -15,7 +15,7 @@ use crate::{
     error::ApiError,
     http::{
         extract::OptionalJson,
-        limits::{MAX_TRAINING_DEPTH, MAX_TRAINING_TREES},
+        limits::{MAX_TRAINING_DEPTH, MAX_TRAINING_TREES, MAX_TRAINING_WINDOW},
     },
     routes::records::check_reader,
     state::AppState,
@@ -36,6 +36,9 @@ pub(crate) struct TrainingForm {
     depth: Option<usize>,
     /// Learning rate: 0.0001 to 1.
     learning_rate: Option<f32>,
+    /// The months from which the model learns: `1` to `600` before the current month, or `all`.
+    #[schema(example = "12")]
+    window: Option<String>,
     /// `true`: continue even if some partners' results have not arrived yet.
     incomplete: Option<bool>,
 }
@@ -73,6 +76,17 @@ impl TrainingForm {
             return Err(ApiError::field("learning_rate", "must be between 0.0001 and 1"));
         }
         options.extend(self.learning_rate.map(|it| format!("--learning-rate={it}")));
+        if let Some(window) = self.window {
+            if window != "all"
+                && !window.parse().is_ok_and(|it| (1..=MAX_TRAINING_WINDOW).contains(&it))
+            {
+                return Err(ApiError::field(
+                    "window",
+                    format!("must be a number of months from 1 to {MAX_TRAINING_WINDOW}, or all"),
+                ));
+            }
+            options.push(format!("--window={window}"));
+        }
         options.extend((self.incomplete == Some(true)).then(|| "--incomplete".into()));
         Ok(options)
     }

@@ -2,18 +2,17 @@
 
 use axum::{Json, extract::State};
 use precinto_ports::{ControlSummary, LoadProgress, SummaryScope};
-use precinto_protocol::records::Month;
 use precinto_records::RecordType;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{check_reader, search::parse_parameter};
+use super::check_reader;
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
-    routes::filters::{check_member, check_range},
+    routes::filters::{check_member, month_range},
     state::AppState,
 };
 
@@ -52,8 +51,9 @@ pub(crate) struct SummaryAnswer {
 
 /// Counts the control results that this node's member may use.
 ///
-/// The node builds the counters in memory on the first request, or earlier if it loads the hit
-/// rates for scoring. It then keeps the counters up to date.
+/// The node counts a month in memory at the first request for it, and then keeps the counters up to
+/// date. With millions of results, set `from`: the node then decrypts no older results, and takes the
+/// hit rates from the last twelve months if those suffice.
 #[utoipa::path(
     get, path = "/v1/records/control-result/summary", operation_id = "summarize_control_results", tag = "records", params(SummaryParams),
     responses((status = 200, description = "The counts", body = SummaryAnswer)),
@@ -66,18 +66,15 @@ pub(crate) async fn summary(
 ) -> Result<Json<SummaryAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
     check_member(&*state.node, "member", params.member.as_deref()).await?;
-    let first_month =
-        params.from.as_deref().map_or(Ok(Month(0)), |it| parse_parameter("from", it))?;
-    let last_month =
-        params.until.as_deref().map_or(Ok(Month(u32::MAX)), |it| parse_parameter("until", it))?;
-    check_range(("from", first_month.0.into()), ("until", last_month.0.into()))?;
+    let months = month_range(params.from.as_deref(), params.until.as_deref())?;
+    let first_month = *months.start();
     let incomplete =
         state.search.incomplete_owners(&[RecordType::ControlResult], params.member.as_deref());
-    let scope = SummaryScope { member: params.member.clone(), months: first_month..=last_month };
+    let scope = SummaryScope { member: params.member.clone(), months };
     let audit_params = json!({ "member": params.member });
     let (mut hit_rates, are_hit_rates_complete) = match params.hit_rates {
         Some(false) => (Vec::new(), true),
-        _ => state.analytics.hit_rates(params.member.clone()).await?,
+        _ => state.analytics.hit_rates(params.member.clone(), first_month).await?,
     };
     hit_rates
         .retain(|rate| rate.month.parse().is_ok_and(|month| scope.includes(&rate.member, month)));

@@ -2,7 +2,7 @@
 
 use precinto_analytics::card::{
     Calibration, Card, Data, Estimate, Evaluation, Method, RandomControls, Recovered, ThreatCard,
-    Warning,
+    Threshold, Thresholds, Warning,
 };
 
 use super::registry::RegisteredModel;
@@ -18,6 +18,9 @@ const THREAT_BUDGET_PERCENT: u8 = 1;
 /// The introduction to the table of threats.
 pub(super) const THREATS_INTRODUCTION: &str =
     "Scores by threat, tested on the same cases. Each threat has its own budget:";
+
+/// The introduction to a test that says nothing about the model itself.
+const INCONCLUSIVE_TEST: &str = "The following figures are those of an outdated holdout model, and do not show how good this model is.";
 
 /// Prints a model that was just registered, and the next step.
 pub(super) fn print_registered(model: &RegisteredModel<Card>, json: bool) {
@@ -35,6 +38,9 @@ pub(super) fn print(card: &Card, status: &str) {
     output::table(&source_table(&card.data));
     output::line(format_args!("{}", describe_excluded_results(&card.data)));
     if let Some(evaluation) = &card.evaluation {
+        if card.conclusive_evaluation().is_none() {
+            output::line(format_args!("\n{INCONCLUSIVE_TEST}"));
+        }
         random_control_summary(evaluation).inspect(|it| output::line(format_args!("\n{it}")));
         output::line(format_args!("\n{}", describe_test_cases(evaluation)));
         output::table(&method_table(evaluation, BUDGET_PERCENT));
@@ -47,6 +53,10 @@ pub(super) fn print(card: &Card, status: &str) {
     if let Some(money) = card.evaluation.as_ref().and_then(|it| it.money.as_ref()) {
         output::line(format_args!("\n{}", recovered_duties_heading(money)));
         output::table(&recovered_duties_table(money));
+    }
+    if let Some(thresholds) = &card.thresholds {
+        output::line(format_args!("\n{}", describe_thresholds(thresholds)));
+        threshold_table(thresholds).inspect(output::table);
     }
     output::line(format_args!("\n{}", explain_scores(card)));
     print_warnings(&card.warnings);
@@ -68,8 +78,11 @@ pub(super) fn percent(part: u64, total: u64) -> String {
 
 pub(super) fn summary(card: &Card) -> String {
     let Card { parameters, engine, data, .. } = card;
+    let window = card.window.map_or_else(String::new, |months| {
+        format!(" Its window is {months} months: its rates forget older controls.")
+    });
     format!(
-        "{} trees of depth {} ({engine}), trained on controls from {} to {}.",
+        "{} trees of depth {} ({engine}), trained on controls from {} to {}.{window}",
         parameters.trees, parameters.depth, data.from, data.until
     )
 }
@@ -93,6 +106,37 @@ pub(super) fn describe_excluded_results(data: &Data) -> String {
         "Left out: {} results without a label, and {} from partners that share only findings.",
         data.unlabelled, data.findings_only
     )
+}
+
+/// Introduces the table of thresholds, and says which ones lack cases.
+pub(super) fn describe_thresholds(thresholds: &Thresholds) -> String {
+    let cases = format!("{} test cases that represent all declarations", thresholds.cases);
+    let missing = Vec::from_iter(
+        thresholds.missing().map(|(percent, cases)| format!("{percent} % needs {cases}")),
+    );
+    let missing = missing.join(", ");
+    match (thresholds.budgets.is_empty(), missing.is_empty()) {
+        (true, _) => format!(
+            "The scores that select a share of the declarations are unknown. There are only {cases}, such as random controls: {missing}."
+        ),
+        (_, true) => format!("Scores that select a share of the declarations, from {cases}:"),
+        _ => format!(
+            "Scores that select a share of the declarations, from {cases} (too few for the other shares: {missing}):"
+        ),
+    }
+}
+
+pub(super) fn threshold_table(thresholds: &Thresholds) -> Option<Table> {
+    let mut table = Table::new(["TO SELECT", "SCORE AT LEAST", "SELECTED (95 % INTERVAL)"]);
+    for Threshold { percent, score, share } in &thresholds.budgets {
+        let [share, low, high] = [share.value, share.low, share.high].map(|it| 100.0 * it.0);
+        table.row([
+            format!("{percent} %"),
+            String::from(*score),
+            format!("{share:.1} % ({low:.1} to {high:.1})"),
+        ]);
+    }
+    (!thresholds.budgets.is_empty()).then_some(table)
 }
 
 /// Explains how to interpret the model's scores.
@@ -130,12 +174,17 @@ pub(super) fn selection_bias(data: &Data) -> String {
 
 /// Describes the model's performance on random controls; `None` if the card has no such metrics.
 pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> {
-    let RandomControls { cases, findings, mean_score, metrics } = evaluation.random.as_ref()?;
+    let RandomControls { cases, findings, left_out, mean_score, metrics } =
+        evaluation.random.as_ref()?;
     let test_description = format!(
         "{cases} own random controls from {} on, {findings} of them irregular",
         evaluation.from
     );
     Some(match metrics.as_ref().and_then(|it| Some((it.auc, it.at_percent(BUDGET_PERCENT)?))) {
+        None if *left_out > 0 => format!(
+            "The accuracy at the border is unknown. {left_out} random controls seem to be drawn only from the declarations \
+             that a model left, and {cases} others are too few."
+        ),
         None => format!(
             "The accuracy at the border is unknown. There are too few random controls: {test_description}."
         ),
@@ -206,8 +255,14 @@ pub(super) fn describe_test_cases(evaluation: &Evaluation) -> String {
     } else {
         "own controls (selected or random)"
     };
+    let selected = match evaluation.model_selected {
+        0 => String::new(),
+        count => format!(
+            "A model selected {count} of the next test's controls, so its figures do not apply at the border.\n"
+        ),
+    };
     format!(
-        "Tested on {cases} {case_kind} from {from} on, {findings} of them irregular (95 % intervals):"
+        "{selected}Tested on {cases} {case_kind} from {from} on, {findings} of them irregular (95 % intervals):"
     )
 }
 

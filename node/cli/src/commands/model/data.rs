@@ -2,26 +2,29 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    ops::RangeInclusive,
     sync::Arc,
 };
 
 use precinto_analytics::{
     Consignment, ControlResult, DataError, History, Input, PublishedTables, References,
-    TrainingSet, backdate_imported, card::Source,
+    TrainingSet, Window, backdate_imported, card::Source,
 };
 use precinto_client::{
-    Client,
-    types::{Coverage, ResultsQuery, TrainingResult, WrittenIdentifier},
+    Client, Request,
+    types::{Coverage, ResultsQuery, WrittenIdentifier},
 };
 use precinto_protocol::{
     aeo::{Date, Scheme},
     agreements::Purpose,
     hash::Hash,
     proof::trace::TrainingRecord,
+    records::Month,
 };
-use serde::Serialize;
-use serde_json::Value;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, value::RawValue};
 
+use super::window::months_from;
 use crate::{
     coverage::RequiredRecords,
     cut_off,
@@ -41,17 +44,61 @@ pub(super) const TRAINING_RESULTS: RequiredRecords<'static> = RequiredRecords {
     member: None,
 };
 
+/// A query for the results of some months. The SDK's types are frozen without the months.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Default, Serialize)]
+pub(super) struct Query {
+    #[serde(flatten)]
+    base: ResultsQuery,
+    from: Option<String>,
+    until: Option<String>,
+}
+
+impl Query {
+    /// Omits a month that sets no limit, because a node of an earlier release would refuse it.
+    pub(super) fn new(base: ResultsQuery, months: RangeInclusive<Month>) -> Query {
+        let (first, last) = months.into_inner();
+        let from = (first > Month::FIRST).then(|| first.to_string());
+        Query { base, from, until: (last.0 < u32::MAX).then(|| last.to_string()) }
+    }
+}
+
+#[derive(Deserialize)]
+struct Page {
+    results: Vec<TrainingResult>,
+    next: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct TrainingResult {
+    member: String,
+    id: String,
+    version: u32,
+    commitment: String,
+    recorded_ms: u64,
+    /// `None` from a node of an earlier release.
+    month: Option<String>,
+    agreement: Option<String>,
+    findings_only: bool,
+    record: Option<Box<RawValue>>,
+}
+
 /// Passes every result of a query to `visit`, while the next page is fetched in the background.
 async fn for_each_result(
     client: &Client,
-    query: ResultsQuery,
+    query: Query,
     mut progress: Progress,
     mut visit: impl FnMut(TrainingResult) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let fetch = |cursor| {
         let client = client.clone();
-        let query = ResultsQuery { cursor, ..query.clone() };
-        tokio::spawn(cut_off::track_status(async move { client.training_results(&query).await }))
+        let mut query = query.clone();
+        query.base.cursor = cursor;
+        tokio::spawn(cut_off::track_status(async move {
+            client
+                .call::<_, Page>(Request::<()>::Get, &["v1", "analytics", "results"], &query)
+                .await
+        }))
     };
     let mut next_page = Some(fetch(None));
     while let Some(page) = next_page {
@@ -73,21 +120,23 @@ fn training_record(result: &TrainingResult) -> anyhow::Result<TrainingRecord> {
 }
 
 /// Reads the control results that match a query. `expected` says how many results the node holds,
-/// and only sets the total of the progress bar.
+/// and only sets the total of the progress bar. The results still need [`backdate`].
 pub(super) async fn read(
     client: &Client,
-    query: ResultsQuery,
+    query: Query,
     expected: Option<&Coverage>,
     json: bool,
 ) -> anyhow::Result<Vec<Input>> {
+    let expected = expected.filter(|_| query.from.is_none() && query.until.is_none());
     let total = expected.map(|it| it.sources.iter().map(|source| source.held as usize).sum());
     let mut inputs = Vec::new();
-    let mut findings_only_members = BTreeSet::new();
     for_each_result(client, query, Progress::new("Reading", total, !json), |result| {
         let text = result.record.as_ref().map_or("null", |it| it.get());
         let document: Value = serde_json::from_str(text)?;
-        let control_result = ControlResult::read(&document, &result.member, result.recorded_ms);
-        findings_only_members.extend(result.findings_only.then(|| result.member.clone()));
+        let mut control_result = ControlResult::read(&document, &result.member, result.recorded_ms);
+        if let Some(month) = &result.month {
+            control_result = control_result.in_month(month.parse()?);
+        }
         inputs.push(Input {
             record: training_record(&result)?,
             result: control_result.pack(),
@@ -97,6 +146,14 @@ pub(super) async fn read(
         Ok(())
     })
     .await?;
+    Ok(inputs)
+}
+
+/// Dates the imported results by their controls, and reports the partners whose results are left
+/// out. `inputs` must be all results of a window.
+pub(super) fn backdate(inputs: &mut [Input]) {
+    let left_out = inputs.iter().filter(|it| it.findings_only);
+    let findings_only_members = BTreeSet::from_iter(left_out.map(|it| it.record.owner.as_str()));
     if !findings_only_members.is_empty() {
         let partners = Vec::from_iter(findings_only_members).join(", ");
         output::notice(format_args!(
@@ -104,7 +161,6 @@ pub(super) async fn read(
         ));
     }
     backdate_imported(inputs.iter_mut().filter(|it| !it.findings_only).map(|it| &mut it.result));
-    Ok(inputs)
 }
 
 /// Maximum number of identifiers in one request for aliases.
@@ -167,14 +223,17 @@ pub(super) async fn fetch_references(
     Ok(Arc::new(References::new(&tables).with_aliases(firm)))
 }
 
-/// Returns the control results and the reference tables that a node would now use to score
-/// `declarations`.
+/// Returns the control results from `first_month` on, and the reference tables, that a node would
+/// now use to score `declarations`.
 pub(crate) async fn fetch_scoring_data(
     client: &Client,
+    first_month: Month,
     declarations: &[&Consignment],
     json: bool,
 ) -> anyhow::Result<(Vec<Input>, Arc<References>)> {
-    let mut inputs = read(client, ResultsQuery::default(), None, json).await?;
+    let query = Query::new(ResultsQuery::default(), months_from(first_month));
+    let mut inputs = read(client, query, None, json).await?;
+    backdate(&mut inputs);
     inputs.retain(|it| !it.findings_only);
     let references = fetch_references(client, &inputs, declarations).await?;
     Ok((inputs, references))
@@ -199,15 +258,21 @@ pub(crate) fn history(inputs: &[Input], references: Arc<References>) -> History 
 /// the aliases of their operators are fetched too.
 pub(super) async fn training_set(
     client: &Client,
-    inputs: Vec<Input>,
+    (window, inputs): (Window, Vec<Input>),
     declarations: &[&Consignment],
     max_rows: usize,
 ) -> anyhow::Result<TrainingSet> {
     let member = client.status().await?.member;
     let references = fetch_references(client, &inputs, declarations).await?;
-    TrainingSet::new(&member, inputs, references, max_rows).map_err(|error| {
-        let hint = "file more control results (`precinto record file control-result`), or agree with \
-                    partners on the purpose risk-model-training (`precinto agreement propose`)";
+    let set = TrainingSet::new(&member, inputs, references, max_rows);
+    set.map(|it| it.with_window(window)).map_err(|error| {
+        let hint = match window {
+            Window::All => {
+                "file more control results (`precinto record file control-result`), or agree with \
+                    partners on the purpose risk-model-training (`precinto agreement propose`)"
+            }
+            Window::Months(_) => "choose a longer --window, or --window all",
+        };
         let code = match error {
             DataError::NoResults(_) => "no-results",
             DataError::OneClass(_) => "one-class",
@@ -264,10 +329,13 @@ impl Changes {
         json: bool,
     ) -> anyhow::Result<Changes> {
         let mut usable = BTreeMap::new();
-        let query = ResultsQuery { outline: true, ..ResultsQuery::default() };
+        let base = ResultsQuery { outline: true, ..ResultsQuery::default() };
+        let query = Query { base, ..Query::default() };
         for_each_result(client, query, Progress::new("Checking", None, !json), |result| {
             let TrainingRecord { owner, id, commitment, .. } = training_record(&result)?;
-            usable.insert((owner, id), commitment);
+            if records.binary_search_by_key(&(&owner, id), |it| (&it.owner, it.id)).is_ok() {
+                usable.insert((owner, id), commitment);
+            }
             Ok(())
         })
         .await?;

@@ -3,8 +3,8 @@
 use anyhow::ensure;
 use clap::Args;
 use precinto_analytics::{
-    Controls, Review, ReviewedModel,
-    card::{Estimate, Method},
+    AMONG_THE_REST, Controls, OUTDATED_STAND_IN, Review, ReviewedModel,
+    card::{Estimate, Method, Warning},
 };
 use precinto_client::{Client, types::EvaluationOptions};
 use precinto_protocol::aeo::Date;
@@ -57,7 +57,13 @@ impl Evaluate {
                 }
             }
         }
-        card::print_warnings(&review.warnings);
+        let is_printed = |warning: &Warning| match &review.models[..] {
+            [model] => model.judgement.warnings.iter().any(|it| it.code == warning.code),
+            _ => obstacles(&review).any(|it| it == warning),
+        };
+        card::print_warnings(&Vec::from_iter(
+            review.warnings.iter().filter(|it| !is_printed(it)).cloned(),
+        ));
         Ok(())
     }
 
@@ -105,7 +111,9 @@ pub(super) fn describe_cases(review: &Review) -> String {
             "Tested on {cases} own controls from {from} to {until}, {findings} of them irregular (95 % intervals)."
         ),
         None if *left_out > 0 => {
-            format!("There is nothing to test: no random control from {from} on has a score.")
+            format!(
+                "There is nothing to test: no random control from {from} on is a fair case with a score."
+            )
         }
         None => format!(
             "There is nothing to test: a fair test can begin on {from}, and the period has no own controls with a score from then on."
@@ -114,8 +122,8 @@ pub(super) fn describe_cases(review: &Review) -> String {
     match left_out {
         0 => tested,
         _ => format!(
-            "{tested} Left out: {left_out} controls that were not random while a model was in use, because no model can \
-             rank its own selections."
+            "{tested} Left out: {left_out} controls that were not drawn among all declarations while a model was in use, \
+             because no model can rank its own selections."
         ),
     }
 }
@@ -130,6 +138,12 @@ fn holdout_note(model: &ReviewedModel) -> Option<String> {
             "{name} was trained on controls of these days, so the model of its card's test stands in for it."
         )
     })
+}
+
+/// Returns the warnings that explain why a comparison abstains.
+fn obstacles(review: &Review) -> impl Iterator<Item = &Warning> {
+    let is_obstacle = |it: &&Warning| [OUTDATED_STAND_IN, AMONG_THE_REST].contains(&&*it.code);
+    review.warnings.iter().filter(is_obstacle).filter(|_| review.difference.is_none())
 }
 
 /// Returns lines that describe the test cases, each model's main metrics, and the difference
@@ -158,10 +172,17 @@ pub(crate) fn summary(review: &Review) -> Vec<String> {
         lines.push(match review.difference.as_ref().map(|it| it.auc) {
             None => {
                 let needed = review.needed.map_or_else(String::new, |it| format!(" {it}"));
-                format!(
-                    "There are too few cases to compare {} with {}.{needed}",
-                    first.model, second.model
-                )
+                let [first, second] = [&first.model, &second.model];
+                match String::from_iter(
+                    obstacles(review).map(|it| format!(" {} [{}]", it.message, it.code)),
+                ) {
+                    causes if causes.is_empty() => {
+                        format!("There are too few cases to compare {first} with {second}.{needed}")
+                    }
+                    causes => {
+                        format!("{first} cannot be compared with {second} yet.{causes}{needed}")
+                    }
+                }
             }
             Some(Estimate { value, low, high }) => {
                 let verdict = match (low.0 > 0.0, high.0 < 0.0) {

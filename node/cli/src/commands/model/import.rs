@@ -5,17 +5,22 @@ use std::path::{Path, PathBuf};
 use anyhow::ensure;
 use clap::Args;
 use precinto_analytics::{
-    Model, NOT_EVALUATED_WARNING, TrainingOutput, TrainingSet, card::Warning,
+    Model, NOT_EVALUATED_WARNING, TrainingOutput, TrainingSet, Window, card::Warning,
 };
 use precinto_client::{Client, types::ResultsQuery};
-use precinto_protocol::hash::{Hash, sha256};
+use precinto_protocol::{
+    hash::{Hash, sha256},
+    records::Month,
+};
 
 use super::{
     card,
-    data::{self, Changes},
+    data::{self, Changes, Query},
     read_model,
     registry::{self, UnregisteredModel},
     table,
+    used::UsedModels,
+    window::months_from,
 };
 use crate::{exit::Failure, input};
 
@@ -34,6 +39,9 @@ pub struct Import {
     /// Directory that `precinto model table` wrote
     #[arg(long, value_name = "DIR")]
     table: PathBuf,
+    /// Window that the table must have; the model always gets the table's window
+    #[arg(long, value_name = "MONTHS|all")]
+    window: Option<Window>,
     /// Model with the same settings, trained only on the rows that have 0 in the column holdout;
     /// needed for the evaluation in the model card
     #[arg(long, value_name = "FILE")]
@@ -81,6 +89,15 @@ impl Import {
             model.feature_version() == version,
             Failure::failed("invalid-model", feature_mismatch, hint)
         );
+        let window = Window::from(lineage.window);
+        let with_window = |model: Model| {
+            let model = model.with_default_window(window).ok().filter(|it| it.window() == window);
+            model.filter(|_| self.window.is_none_or(|it| it == window)).ok_or_else(|| {
+                let message = format!("the table was written with --window {window}, and the model must have the same window");
+                Failure::failed("invalid-model", message, "write a table with the wanted --window, and train on it")
+            })
+        };
+        let model = with_window(model)?;
         let hint = "check the labels and the settings of the training";
         let no_splits = "the model has no split, so it would give every declaration the same score";
         ensure!(model.overall().depth() > 0, Failure::failed("no-splits", no_splits, hint));
@@ -111,16 +128,24 @@ impl Import {
             );
             warnings.push(Warning::new("stale-table", message));
         }
-        let mut inputs = data::read(client, ResultsQuery::default(), None, json).await?;
+        let first_month = lineage.first_month.map_or(Ok(Month(0)), |it| it.parse())?;
+        let query = Query::new(ResultsQuery::default(), months_from(first_month));
+        let mut inputs = data::read(client, query, None, json).await?;
+        data::backdate(&mut inputs);
         inputs.retain(|it| manifest.records.binary_search(&it.record).is_ok());
-        let training_set = data::training_set(client, inputs, &[], usize::MAX).await?;
+        let training_set = data::training_set(client, (window, inputs), &[], usize::MAX).await?;
+        let used_models = UsedModels::fetch(client).await?;
+        let training_set = used_models.supply(client, training_set).await?;
         let holdout = holdout.map(|(_, holdout_model)| {
-            holdout_model.with_default_currency(lineage.currency).with_default_version(version)
+            with_window(
+                holdout_model.with_default_currency(lineage.currency).with_default_version(version),
+            )
         });
+        let holdout = holdout.transpose()?;
         let holdout_warning =
             holdout.as_ref().map(|it| check_holdout(&training_set, &model, it)).transpose()?;
         let same_test_period = training_set.test_from_ms() == lineage.test_from_ms;
-        let TrainingOutput { file, calibration, evaluation, .. } = training_set
+        let TrainingOutput { file, calibration, evaluation, thresholds, .. } = training_set
             .calibrate_and_evaluate_imported(
                 (&file, model),
                 holdout.filter(|_| same_test_period),
@@ -139,6 +164,9 @@ impl Import {
         let model = UnregisteredModel {
             file,
             feature_version: version,
+            window,
+            thresholds,
+            used_models: used_models.cards(),
             manifest,
             engine: self.engine,
             learning_rate: None,

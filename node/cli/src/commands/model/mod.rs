@@ -9,6 +9,7 @@ mod external;
 mod federation;
 pub(crate) mod health;
 mod import;
+mod list;
 mod monitor;
 mod plots;
 mod register;
@@ -19,8 +20,10 @@ mod show;
 pub(crate) mod table;
 pub(crate) mod trace;
 mod train;
+mod used;
+pub(crate) mod window;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::Context;
 use clap::Subcommand;
@@ -44,16 +47,7 @@ pub enum ModelCommand {
     /// two models on the same cases
     Evaluate(evaluate::Evaluate),
     /// Write the feature table, to train a model with other software
-    Table {
-        /// New directory for features.csv, weights.csv, table.json and manifest.cbor
-        directory: PathBuf,
-        /// Continue even if some partners' results have not arrived yet
-        #[arg(long)]
-        incomplete: bool,
-        /// Also write the rows as features.xlsx, for a spreadsheet
-        #[arg(long)]
-        xlsx: bool,
-    },
+    Table(table::WriteTable),
     /// Register an XGBoost model that was trained on a feature table. Needs the role `analyst`
     Import(import::Import),
     /// Register an image classifier that `python -m precinto.training train` wrote, or any
@@ -97,12 +91,10 @@ pub enum ModelCommand {
 pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::Result<()> {
     match command {
         ModelCommand::Train(train) => train.run(client, json).await,
-        ModelCommand::List => registry::list(client, json).await,
+        ModelCommand::List => list::run(client, json).await,
         ModelCommand::Show(show) => show.run(client, json).await,
         ModelCommand::Evaluate(evaluate) => evaluate.run(client, json).await,
-        ModelCommand::Table { directory, incomplete, xlsx } => {
-            table::write(client, &directory, incomplete, xlsx, json).await
-        }
+        ModelCommand::Table(options) => table::write(client, options, json).await,
         ModelCommand::Import(import) => import.run(client, json).await,
         ModelCommand::Register(register) => register.run(client, json).await,
         ModelCommand::Activate { model, reason } => {

@@ -3,8 +3,14 @@
 use std::sync::Arc;
 
 use precinto_client::{Client, types::ResultsQuery};
+use precinto_protocol::records::Month;
 
-use super::{card::percent, data, health, registry};
+use super::{
+    card::percent,
+    data::{self, Query},
+    health, registry,
+    window::months_from,
+};
 use crate::{
     exit::Failure,
     output::{self, Table},
@@ -13,7 +19,7 @@ use crate::{
 pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> anyhow::Result<()> {
     let query =
         ResultsQuery { member: Some(client.status().await?.member), ..ResultsQuery::default() };
-    let inputs = data::read(client, query, None, json).await?;
+    let inputs = data::read(client, Query::new(query, months_from(Month(0))), None, json).await?;
     let history = data::history(&inputs, Arc::default());
     let mut rates: Vec<_> = history.hit_rates().map(|(_, rate)| rate).collect();
     // Always keep the rates without a model: these are the random controls, for comparison.
@@ -29,9 +35,18 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
         output::json(&serde_json::json!({ "months": rates }));
         return Ok(());
     }
-    let mut table =
-        Table::new(["MONTH", "SELECTED BY", "CONTROLS", "FINDINGS", "HIT RATE", "NOT CHECKED"]);
+    let is_shown = |name: &&String| model.is_none_or(|it| it == *name);
+    let mut table = Table::new([
+        "MONTH",
+        "SELECTED BY",
+        "CONTROLS",
+        "FINDINGS",
+        "HIT RATE",
+        "NOT CHECKED",
+        "NAMING A MODEL",
+    ]);
     for rate in &rates {
+        let named = rate.named_models.iter().filter(|(name, _)| is_shown(name));
         table.row([
             rate.month.clone(),
             rate.model.clone().unwrap_or_else(|| "(random)".into()),
@@ -39,12 +54,22 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
             rate.findings.to_string(),
             percent(rate.findings, rate.controls),
             rate.unlabelled.to_string(),
+            Vec::from_iter(named.map(|(name, count)| format!("{count} {name}"))).join(", "),
         ]);
     }
     output::table(&table);
     if rates.iter().all(|it| it.model.is_none()) {
         let name = model.unwrap_or("a model");
-        output::line(format_args!("None of your control results names {name} in selection.model."));
+        let named = rates.iter().flat_map(|it| &it.named_models).filter(|(name, _)| is_shown(name));
+        match named.map(|(_, count)| count).sum::<u64>() {
+            0 => output::line(format_args!(
+                "None of your random or model-selected controls names {name} in selection.model."
+            )),
+            count => output::line(format_args!(
+                "{count} random controls name {name} in selection.model, but it has selected no control. \
+                 `precinto model evaluate` tests a model on random controls."
+            )),
+        }
     }
     Ok(())
 }

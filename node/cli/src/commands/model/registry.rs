@@ -1,19 +1,17 @@
 //! The client side of the model registry.
 
-use std::collections::BTreeSet;
-
 use anyhow::{Context, ensure};
 use precinto_analytics::{
-    Currency, Model,
+    Currency, Model, Window,
     card::{
-        Calibration, Card, Data, Evaluation, Figure, File, Importance, Method, ModelSize,
-        ThreatCard, Warning,
+        Calibration, Card, Data, Evaluation, Figure, File, Importance, ModelSize, ThreatCard,
+        Thresholds, Warning,
     },
     classifier::AnyCard,
 };
 use precinto_client::{
     Client, ClientError,
-    types::{BatchMode, Fault, KeptRecord, ModelHealth, TransactionAnswer},
+    types::{BatchMode, Fault, KeptRecord, TransactionAnswer},
 };
 use precinto_protocol::{
     cbor,
@@ -33,7 +31,8 @@ use crate::{
     },
     exit::Failure,
     output::{
-        self, Table,
+        self,
+        loading::CONTROL_RESULTS,
         received::{Receive, Received},
     },
     suggest,
@@ -64,6 +63,10 @@ pub(super) struct UnregisteredModel {
     /// The feature version. It is a separate field, because a model file from other software does
     /// not always state it.
     pub(super) feature_version: u64,
+    pub(super) window: Window,
+    pub(super) thresholds: Thresholds,
+    /// The cards of the models that the member uses or has used.
+    pub(super) used_models: Vec<Card>,
     pub(super) manifest: Manifest,
     pub(super) engine: String,
     pub(super) learning_rate: Option<f32>,
@@ -113,11 +116,13 @@ impl UnregisteredModel {
     pub(super) fn card(&self, reference: String) -> anyhow::Result<Card> {
         let model = Model::read(&self.file)?;
         let evaluation_warnings = self.evaluation.iter().flat_map(Evaluation::warnings);
-        let card = Card {
+        let mut card = Card {
             reference,
             trained: now()?,
             engine: self.engine.clone(),
             feature_version: self.feature_version,
+            window: self.window.months(),
+            thresholds: Some(self.thresholds.clone()),
             parameters: ModelSize {
                 trees: model.overall().tree_count(),
                 depth: model.overall().depth(),
@@ -138,6 +143,7 @@ impl UnregisteredModel {
                 .chain(self.warnings.clone())
                 .collect(),
         };
+        card.compare_with_used(&self.used_models);
         // Convert to JSON and back, which rounds the metrics as in a stored card. Every command
         // then prints the same values.
         Ok(serde_json::from_value(serde_json::to_value(card)?)?)
@@ -150,7 +156,7 @@ impl UnregisteredModel {
         family: &str,
         json: bool,
     ) -> anyhow::Result<RegisteredModel<Card>> {
-        let card = self.card(String::new())?;
+        let card = fit_schema(client, self.card(format!("{family}/0"))?).await?;
         upload_files(client, &self.file, &self.manifest, json).await?;
         for reference in next_names(client, family).await? {
             if let Some(model) = file_card(client, Card { reference, ..card.clone() }).await? {
@@ -159,6 +165,25 @@ impl UnregisteredModel {
         }
         Err(no_free_name_error(family))
     }
+}
+
+/// Returns the card, or a shorter one if the network or the node still has an earlier schema.
+async fn fit_schema(client: &Client, card: Card) -> anyhow::Result<Card> {
+    let document = [serde_json::value::to_raw_value(&card)?];
+    let checked = client.file_records(MODEL_RECORD_TYPE, &document, BatchMode::Check, None).await?;
+    let mut faults = checked.results.iter().flat_map(|it| &it.faults);
+    if !faults.any(|it| it.pointer == "/thresholds" && it.code == "unknown-field") {
+        return Ok(card);
+    }
+    let hint = "upgrade the node; if a table schema-model is in force, publish model/7 in it";
+    let message = "the node files model cards under a schema that has no windows";
+    let card = card.for_earlier_schema().ok_or_else(|| {
+        Failure::failed("invalid-model", message, format!("{hint}, or use --window all"))
+    })?;
+    output::notice(format_args!(
+        "note: the card has no thresholds, because they need a newer schema: {hint}"
+    ));
+    Ok(card)
 }
 
 /// Returns the current time in the format of a card.
@@ -327,109 +352,6 @@ impl RegisteredModel {
     }
 }
 
-pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let models = fetch_all(client).await?;
-    for count in client.coverage_report(MODEL_RECORD_TYPE, None).await?.lost.values() {
-        output::notice(format_args!(
-            "Lost models, which are not listed: {count}. `precinto exchange status` has their ids. If one is active, \
-             activate another model before you withdraw it"
-        ));
-    }
-    #[derive(Serialize)]
-    struct ListEntry {
-        #[serde(flatten)]
-        model: RegisteredModel,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        health: Option<ModelHealth>,
-    }
-    let mut entries = Vec::new();
-    for model in models {
-        entries.push(ListEntry { health: health::fetch(client, &model).await?, model });
-    }
-    if json {
-        output::json(&serde_json::json!({ "models": entries }));
-        return Ok(());
-    }
-    let mut table = Table::new([
-        "MODEL",
-        "KIND",
-        "STATUS",
-        "TRAINED",
-        "DATA",
-        "MEMBERS",
-        "AUC",
-        "SINCE TRAINING",
-        "WARNINGS",
-    ]);
-    let pooled_auc = |evaluation: Option<&Evaluation>| {
-        Some(evaluation?.performance_of(Method::Pooled)?.metrics.auc)
-    };
-    for ListEntry { model: RegisteredModel { status, card, .. }, health } in entries {
-        let (kind, data, members, auc) = match &card {
-            AnyCard::Risk(card) => {
-                let sources = &card.data.sources;
-                let results: u64 = sources.iter().map(|it| it.results).sum();
-                let members: BTreeSet<_> = sources.iter().map(|it| &it.member).collect();
-                (
-                    "risk",
-                    format!("{results} results"),
-                    members,
-                    pooled_auc(card.evaluation.as_ref()),
-                )
-            }
-            AnyCard::Classifier(card) => {
-                let classifier = &card.classifier;
-                let members: BTreeSet<_> = classifier.sources.iter().map(|it| &it.member).collect();
-                (
-                    "classifier",
-                    format!("{} images", classifier.image_count()),
-                    members,
-                    classifier.auc(),
-                )
-            }
-            AnyCard::External(card) => {
-                let sources = &card.external.sources;
-                let records: u64 = sources.iter().map(|it| it.records).sum();
-                (
-                    "external",
-                    format!("{records} records"),
-                    sources.iter().map(|it| &it.member).collect(),
-                    pooled_auc(card.evaluation.as_ref()),
-                )
-            }
-        };
-        let health_warnings = health.iter().flat_map(|it| &it.warnings).map(|it| it.code.as_str());
-        let mut warnings: Vec<&str> = health_warnings.collect();
-        let card_warnings = card.warnings().iter().map(|it| it.code.as_str());
-        warnings.extend(card_warnings.filter(|it| !warnings.contains(it)).collect::<Vec<_>>());
-        let since_training =
-            health.as_ref().and_then(|it| it.since_training.as_ref()).map(|assessment| {
-                match assessment
-                    .auc
-                    .as_ref()
-                    .and_then(|auc| auc.parse::<f64>().ok())
-                    .filter(|_| assessment.verdict != "too-few-cases")
-                {
-                    Some(auc) => format!("AUC {auc:.2}"),
-                    None => assessment.verdict.replace('-', " "),
-                }
-            });
-        table.row([
-            card.reference().to_owned(),
-            kind.to_owned(),
-            status,
-            card.trained_at().replace('T', " ").replace('Z', " UTC"),
-            data,
-            members.len().to_string(),
-            auc.map_or_else(|| "-".into(), |it| format!("{:.2}", it.value.0)),
-            since_training.unwrap_or_else(|| "-".into()),
-            warnings.join(", "),
-        ]);
-    }
-    output::table(&table);
-    Ok(())
-}
-
 pub(super) async fn activate(
     client: &Client,
     name: &str,
@@ -440,15 +362,17 @@ pub(super) async fn activate(
     let health = health::fetch(client, &model).await?;
     let previous =
         fetch_all(client).await?.into_iter().find(|it| it.status == ModelStatus::Active.name());
-    let outcome = match reason {
+    // The node first loads the rates of a new window.
+    let request = async || match reason {
         Some(reason) => {
             client
                 .activate_model_with_reason(&model.id, reason, Some(TRANSACTION_TIMEOUT))
                 .keep_json()
-                .await?
+                .await
         }
-        None => client.activate_model(&model.id, Some(TRANSACTION_TIMEOUT)).keep_json().await?,
+        None => client.activate_model(&model.id, Some(TRANSACTION_TIMEOUT)).keep_json().await,
     };
+    let outcome = CONTROL_RESULTS.when_loaded(client, request).await?;
     report_outcome(&outcome, &format!("Model {name} is active."), json)?;
     health::report(health.as_ref());
     if json {

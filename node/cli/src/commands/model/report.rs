@@ -57,6 +57,11 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Markup {
                     p { (card::recovered_duties_heading(money)) }
                     (table(&card::recovered_duties_table(money)))
                 }
+                @if let Some(thresholds) = &card.thresholds {
+                    h2 { "Thresholds" }
+                    p { (card::describe_thresholds(thresholds)) }
+                    @if let Some(rows) = card::threshold_table(thresholds) { (table(&rows)) }
+                }
                 h2 { "Feature importance" }
                 p { "Each feature's share of the total gain of all splits." }
                 (plots::importance(&card.importance))

@@ -5,12 +5,13 @@ use std::{
     fs::{self, DirBuilder, File},
     io::{BufRead, BufReader},
     os::unix::fs::DirBuilderExt,
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use anyhow::{Context, ensure};
+use clap::Args;
 use precinto_analytics::{
-    Currency, FEATURE_VERSION, FEATURES, Feature, Features, Row,
+    Currency, FEATURES, Feature, Features, Row,
     card::{Data, Warning},
 };
 use precinto_client::{Client, types::ResultsQuery};
@@ -19,7 +20,8 @@ use precinto_server::keyfile;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    data::{self, TRAINING_RESULTS},
+    data::{self, Query, TRAINING_RESULTS},
+    window::WindowOption,
     write_file,
 };
 use crate::{
@@ -48,6 +50,12 @@ const MAX_BYTES: usize = 2 * 1024 * 1024 * 1024;
 #[derive(Serialize, Deserialize)]
 pub(super) struct Lineage {
     pub(super) feature_version: u64,
+    /// The months of the table's window; `None` if the table has all results.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) window: Option<u16>,
+    /// The first month of that window when the table was written, `YYYY-MM`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) first_month: Option<String>,
     features: Vec<String>,
     rows: u64,
     /// SHA-256 of `features.csv`.
@@ -76,13 +84,23 @@ pub(crate) fn cells(features: &Features) -> impl Iterator<Item = String> {
     features.iter().map(|it| if it.is_nan() { String::new() } else { it.to_string() })
 }
 
-pub(super) async fn write(
-    client: &Client,
-    directory: &Path,
-    allow_incomplete: bool,
+/// Options of `model table`.
+#[derive(Debug, Args)]
+pub struct WriteTable {
+    /// New directory for features.csv, weights.csv, table.json and manifest.cbor
+    directory: PathBuf,
+    #[command(flatten)]
+    window: WindowOption,
+    /// Continue even if some partners' results have not arrived yet
+    #[arg(long)]
+    incomplete: bool,
+    /// Also write the rows as features.xlsx, for a spreadsheet
+    #[arg(long)]
     xlsx: bool,
-    json: bool,
-) -> anyhow::Result<()> {
+}
+
+pub(super) async fn write(client: &Client, options: WriteTable, json: bool) -> anyhow::Result<()> {
+    let directory = &options.directory;
     let name = directory.display();
     let is_empty =
         fs::read_dir(directory).map_or(!directory.exists(), |mut it| it.next().is_none());
@@ -90,10 +108,15 @@ pub(super) async fn write(
         is_empty,
         Failure::failed("not-empty", format!("{name} is not empty"), "specify a new directory")
     );
-    let coverage = TRAINING_RESULTS.wait(client, allow_incomplete).await?;
-    let query = ResultsQuery { export: true, ..ResultsQuery::default() };
-    let inputs = data::read(client, query, Some(&coverage), json).await?;
-    let training_set = data::training_set(client, inputs, &[], usize::MAX).await?;
+    let coverage = TRAINING_RESULTS.wait(client, options.incomplete).await?;
+    let today = data::today()?;
+    let read = async |months| {
+        let query = Query::new(ResultsQuery { export: true, ..ResultsQuery::default() }, months);
+        data::read(client, query, Some(&coverage), json).await
+    };
+    let (window, mut inputs) = options.window.read(today, &coverage, read).await?;
+    data::backdate(&mut inputs);
+    let training_set = data::training_set(client, (window, inputs), &[], usize::MAX).await?;
     let used_agreements = coverage.sources.iter().map(|it| (it.member.as_str(), &it.agreement));
     data::check_agreements(client, used_agreements).await?;
 
@@ -101,7 +124,7 @@ pub(super) async fn write(
     created.with_context(|| format!("cannot create {name}"))?;
     let table = directory.join(TABLE_FILE);
     let rows = training_set.rows();
-    if xlsx {
+    if options.xlsx {
         // Write the spreadsheet first, so that the directory stays empty if the table is too large
         // for a sheet.
         write_rows(&rows, &table.with_extension("xlsx"))?;
@@ -114,7 +137,9 @@ pub(super) async fn write(
     let manifest = Manifest { seed: keyfile::random(), records: training_set.records() };
     write_file(&directory.join(MANIFEST_FILE), &cbor::encode(&manifest))?;
     let lineage = Lineage {
-        feature_version: FEATURE_VERSION,
+        feature_version: window.feature_version(),
+        window: window.months(),
+        first_month: window.months().map(|_| window.first_month(today).to_string()),
         features: FEATURES.map(|it| it.name.to_owned()).into(),
         rows: row_count,
         sha256: digest(&mut File::open(&table)?)?.0.to_hex(),
@@ -132,10 +157,13 @@ pub(super) async fn write(
         output::json(&lineage);
     } else {
         output::line(format_args!(
-            "{name}: {row_count} rows of {} control results\n\
+            "{name}: {row_count} rows of {} control results{}\n\
              The table is not encrypted, and erasing a record does not remove its rows. \
              Delete the table after the import.",
-            manifest.records.len()
+            manifest.records.len(),
+            window
+                .months()
+                .map_or_else(String::new, |it| format!(", from a window of {it} months"))
         ));
     }
     Ok(())

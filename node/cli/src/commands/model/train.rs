@@ -2,6 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    ops::RangeInclusive,
     path::{Path, PathBuf},
 };
 
@@ -12,16 +13,19 @@ use precinto_analytics::{
     TrainingOutput, card::Warning,
 };
 use precinto_client::{Client, types::ResultsQuery};
-use precinto_protocol::{aeo::Date, proof::trace::Manifest};
+use precinto_protocol::{aeo::Date, proof::trace::Manifest, records::Month};
 use precinto_records::Declaration;
 use precinto_server::keyfile;
 use serde::Deserialize;
 
 use super::{
     card,
-    data::{self, TRAINING_RESULTS},
+    data::{self, Query, TRAINING_RESULTS},
     registry::{self, UnregisteredModel},
-    report, write_file,
+    report,
+    used::UsedModels,
+    window::WindowOption,
+    write_file,
 };
 use crate::{
     commands::record::documents,
@@ -49,8 +53,10 @@ pub struct Train {
     /// Learning rate, from 0.0001 to 1
     #[arg(long, default_value_t = Parameters::default().learning_rate, value_parser = parse_learning_rate)]
     learning_rate: f32,
+    #[command(flatten)]
+    window: WindowOption,
     /// Use only the results that were known on this day (UTC), YYYY-MM-DD, to backtest the model on
-    /// later declarations
+    /// later declarations; the window then ends with this day
     #[arg(long, value_name = "DATE", value_parser = input::parse_date)]
     until: Option<Date>,
     /// Evaluate on all declarations in this `precinto sample` directory, whose true outcomes are
@@ -107,7 +113,18 @@ impl Train {
         let member = client.status().await?.member;
         let truth = self.truth.as_deref().map(|it| read_truth(it, &member)).transpose()?;
         let coverage = TRAINING_RESULTS.wait(client, self.incomplete).await?;
-        let mut inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
+        let last_day = self.until.map_or_else(data::today, Ok)?;
+        let read = async |months: RangeInclusive<Month>| {
+            // Later months must not count towards the size of the default window. A model without a
+            // window needs them, to recognize an import of past results.
+            let is_cut = self.until.is_some() && *months.start() > Month(0);
+            let last_month =
+                if is_cut { Month::of(last_day).min(*months.end()) } else { *months.end() };
+            let query = Query::new(ResultsQuery::default(), *months.start()..=last_month);
+            data::read(client, query, Some(&coverage), json).await
+        };
+        let (window, mut inputs) = self.window.read(last_day, &coverage, read).await?;
+        data::backdate(&mut inputs);
         // A result has two dates: the UTC date on which it became known, and the local date of its
         // control. Use the later of the two. That is usually the first, but in a time zone ahead of
         // UTC, the local date of the control can be later.
@@ -128,13 +145,16 @@ impl Train {
         progress.add(0);
         let declarations: Vec<_> =
             truth.iter().flatten().map(|(declaration, _)| declaration).collect();
-        let training_set = data::training_set(client, inputs, &declarations, MAX_ROWS).await?;
+        let training_set =
+            data::training_set(client, (window, inputs), &declarations, MAX_ROWS).await?;
+        let used_models = UsedModels::fetch(client).await?;
+        let training_set = used_models.supply(client, training_set).await?;
         progress.set_total(1 + training_set.max_steps());
         progress.add(1);
         let parameters =
             Parameters { trees: self.trees, depth: self.depth, learning_rate: self.learning_rate };
         let trained = training_set.train(parameters, truth.as_deref(), &mut || progress.add(1));
-        let TrainingOutput { file, calibration, evaluation, threats, warnings } =
+        let TrainingOutput { file, calibration, evaluation, thresholds, threats, warnings } =
             trained.map_err(explain_training_error)?;
         drop(progress);
         data::check_agreements(
@@ -145,7 +165,10 @@ impl Train {
 
         let incomplete = describe_missing(&coverage).map(|it| Warning::new("incomplete", it + "."));
         Ok(UnregisteredModel {
-            feature_version: precinto_analytics::FEATURE_VERSION,
+            feature_version: window.feature_version(),
+            window,
+            thresholds,
+            used_models: used_models.cards(),
             file,
             manifest: Manifest { seed: keyfile::random(), records: training_set.records() },
             engine: ENGINE.into(),

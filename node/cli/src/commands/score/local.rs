@@ -5,6 +5,7 @@ use std::path::Path;
 
 use precinto_analytics::{
     Candidate, Consignment, DriftMonitor, FEATURE_VERSION, Feature, History, Input, Model, Period,
+    Window,
     card::{Card, Warning},
     classifier::AnyCard,
     review,
@@ -84,8 +85,11 @@ impl ScoreArgs {
         let member = client.status().await?.member;
         let (declarations, mut outcomes) = validate(documents, &member);
         let consignments: Vec<_> = declarations.iter().map(|it| &it.consignment).collect();
+        let today = data::today()?;
+        let first_day = consignments.iter().map(|it| it.day()).min().filter(|_| self.backtest);
+        let first_month = model.window().first_month(first_day.unwrap_or(today));
         let (inputs, tables_and_aliases) =
-            data::fetch_scoring_data(client, &consignments, json).await?;
+            data::fetch_scoring_data(client, first_month, &consignments, json).await?;
         let mut progress = Progress::new("Scoring", Some(declarations.len()), !json);
         let mut score = |history: &History, indices: &[usize]| {
             let scorer = history.scorer(&model, &member);
@@ -97,6 +101,7 @@ impl ScoreArgs {
         let scores = match self.backtest {
             true => History::new(tables_and_aliases.clone()).replay(
                 inputs.iter().map(Input::history_entry),
+                model.window(),
                 &consignments,
                 score,
             ),
@@ -109,6 +114,9 @@ impl ScoreArgs {
         let mut drift_monitor = DriftMonitor::default();
         scores.iter().for_each(|it| drift_monitor.add(&model, it));
         let mut warnings = drift_monitor.warnings(&model);
+        if inputs.is_empty() && card.is_none() {
+            warnings.extend(model.window().thinness_warning(0, 1));
+        }
         let mut notices = Vec::new();
         if self.backtest && !consignments.is_empty() {
             let days = consignments.iter().map(|it| it.day());
@@ -117,9 +125,9 @@ impl ScoreArgs {
             let model = Candidate::BuiltIn(Box::new(model), card.map(Box::new));
             let review = review(
                 &member,
-                (&results, &tables_and_aliases),
-                &[model],
-                (period, data::today()?),
+                (&results, first_month, &tables_and_aliases),
+                (&[model], &[]),
+                (period, today),
             );
             notices = evaluate::summary(&review);
             warnings.extend(review.warnings);
@@ -164,7 +172,10 @@ impl ScoreArgs {
                     "A model file has no card. Make sure that the model was trained only on controls before these declarations."
                 ));
             }
-            let (_, model) = read_model(file)?;
+            let model = read_model(file)?.1.with_default_window(Window::All).map_err(|error| {
+                let message = format!("{}: {error}", file.display());
+                Failure::failed("invalid-model", message, "score with the registered model")
+            })?;
             if model.is_version_assumed() && model.feature_version() > 1 {
                 output::notice(format_args!(
                     "The model file has no attribute precinto_feature_version, so the scores use feature version {}.",
@@ -180,29 +191,28 @@ impl ScoreArgs {
         };
         let model = Model::read(&registered.fetch(client, &card.file, json).await?)?;
         let health = health::fetch(client, &registered).await?;
-        let model =
-            model.with_default_currency(card.currency).with_default_version(card.feature_version);
+        let model = model.with_card(card)?;
         Ok((model, RegistryInfo { card: Some(Card::clone(card)), health }))
     }
 }
 
-/// Returns the feature version that the active model uses. Without an active risk model, returns
-/// the newest feature version.
-pub(super) async fn active_feature_version(client: &Client) -> anyhow::Result<u64> {
+/// Returns the feature version and the window of the active model. Without an active risk model,
+/// returns those of a new model with all results.
+pub(super) async fn active_features(client: &Client) -> anyhow::Result<(u64, Window)> {
     match registry::find(client, None).await.map(|it| it.card) {
-        Ok(AnyCard::Risk(card)) => Ok(card.feature_version),
+        Ok(AnyCard::Risk(card)) => Ok((card.feature_version, card.window.into())),
         // A `Failure` means that there is no registry or no active model.
         Err(error) if !error.is::<Failure>() => Err(error),
-        _ => Ok(FEATURE_VERSION),
+        _ => Ok((FEATURE_VERSION, Window::All)),
     }
 }
 
-/// Prints the features of each declaration line, as defined by feature version `version`. Returns
+/// Prints the features of each declaration line, as defined by `version` and `window`. Returns
 /// the number of invalid declarations.
 pub(super) async fn print_features(
     client: &Client,
     documents: &[Document],
-    version: u64,
+    (version, window): (u64, Window),
     file: Option<&Path>,
 ) -> anyhow::Result<usize> {
     let member = client.status().await?.member;
@@ -210,7 +220,8 @@ pub(super) async fn print_features(
     invalid.iter().for_each(Outcome::print);
     let consignments: Vec<_> = declarations.iter().map(|it| &it.consignment).collect();
     let (inputs, tables_and_aliases) =
-        data::fetch_scoring_data(client, &consignments, false).await?;
+        data::fetch_scoring_data(client, window.first_month(data::today()?), &consignments, false)
+            .await?;
     let history = data::history(&inputs, tables_and_aliases);
     let scorer = history.scorer_for_version(version, None, &member);
     let features = Feature::for_version(version).unwrap_or_default();

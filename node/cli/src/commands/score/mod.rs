@@ -12,7 +12,7 @@ use clap::{
     Args,
     builder::{PossibleValuesParser, RangedU64ValueParser},
 };
-use precinto_analytics::{FEATURE_VERSION, Threat};
+use precinto_analytics::{FEATURE_VERSION, Threat, Window};
 use precinto_client::{
     Client, ClientError,
     types::{ModelStanding, ModelWarning},
@@ -72,7 +72,8 @@ pub struct ScoreArgs {
     /// Print the features of every line as CSV instead of scores
     #[arg(long, conflicts_with_all = ["model", "model_file", "backtest", "random_share", "top", "reasons"])]
     features: bool,
-    /// Print the features of this version; default: that of the active model, or else the newest
+    /// Print the features of this version, from all results; default: the version and the window of
+    /// the active model, or else version 3
     #[arg(long, requires = "features", value_name = "NUMBER", value_parser = RangedU64ValueParser::<u64>::new().range(1..=FEATURE_VERSION))]
     feature_version: Option<u64>,
     /// Write the scores or the features to this file as a table: XLSX if the name ends in .xlsx,
@@ -129,8 +130,8 @@ impl ScoreArgs {
             let bad_row_count = refused.len();
             with_bad_rows(Vec::new(), refused).iter().for_each(Outcome::print);
             let version = match self.feature_version {
-                Some(version) => version,
-                None => local::active_feature_version(client).await?,
+                Some(version) => (version, Window::All),
+                None => local::active_features(client).await?,
             };
             let invalid_count =
                 local::print_features(client, &documents, version, self.output.as_deref()).await?;

@@ -68,6 +68,8 @@ pub(in crate::node) struct Metrics {
     pub last_backup_time: IntGauge,
     /// Checkpoints that this node has signed since it started.
     pub checkpoints: IntCounter,
+    /// Documents that the in-memory indexes have decrypted.
+    pub indexed_documents: IntCounter,
     /// Number of log leaves that enough members have attested.
     pub attested_size: IntGauge,
     /// Whether a change of the signer set cannot be sealed.
@@ -171,6 +173,10 @@ impl Metrics {
             delivered_bytes: registrar.counter(
                 "precinto_given_bytes_total",
                 "Bytes of private records delivered to other members' nodes, including files.",
+            )?,
+            indexed_documents: registrar.counter(
+                "precinto_indexed_documents_total",
+                "Private records decrypted for the in-memory indexes, such as the rates of a risk model.",
             )?,
             model_records: registrar.gauges(
                 "precinto_model_training_records",

@@ -22,8 +22,8 @@ use crate::{
         owner,
         port::{Port, SharedPort},
         services::{
-            analytics::Analytics, exchange::Exchange, follower::Live, library::Library,
-            records::RecordService, search::Indexes, startup,
+            analytics::Analytics, exchange::Exchange, library::Library, records::RecordService,
+            search::Indexes, startup,
         },
     },
     node_config::NodeConfig,
@@ -85,9 +85,8 @@ impl Shared {
         let node: Arc<dyn NodePort> = Arc::new(SharedPort(Arc::new(port)));
         let arrivals =
             until_stopped(exchange.newest_arrival.subscribe(), self.host.stopping.clone());
-        let controls = Arc::new(Live::new(exchange.clone()));
-        let search = Indexes::start(exchange.clone(), controls.clone());
-        let analytics = Analytics::start(exchange.clone(), controls, search.clone(), lookup_key);
+        let search = Indexes::start(exchange.clone());
+        let analytics = Analytics::start(exchange.clone(), search.clone(), lookup_key);
         let load_indexes =
             startup::load_indexes(exchange.clone(), search.clone(), analytics.clone());
         owner::spawn_task("startup", load_indexes);

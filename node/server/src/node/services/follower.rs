@@ -10,13 +10,13 @@
 //! split into short steps, so that readers get their turn, and a node can stop while it reads a
 //! large vault.
 
+mod live;
 mod passes;
 mod terms;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
-    time::{Duration, Instant},
 };
 
 use precinto_ports::NodeError;
@@ -28,15 +28,13 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 use precinto_storage::{LedgerView, Position};
-use tokio::{
-    sync::{
-        OwnedRwLockReadGuard, RwLock,
-        broadcast::{self, error::TryRecvError},
-        watch,
-    },
-    time::{sleep, timeout},
+use tokio::sync::{
+    OwnedRwLockReadGuard,
+    broadcast::{self, error::TryRecvError},
+    watch,
 };
 
+pub(in crate::node) use self::live::{Live, Snapshot};
 use self::{
     passes::{Passes, Scope, Urgency},
     terms::Terms,
@@ -44,8 +42,9 @@ use self::{
 use super::{
     cursor::RecordKey,
     exchange::{AgreementView, DetailsIndex, Exchange, vault_error},
+    loading::Part,
 };
-use crate::node::{health::clock::wall_clock_ms, owner, port::internal};
+use crate::node::{health::clock::wall_clock_ms, port::internal};
 
 /// Maximum number of records that one step handles for each kind of work.
 const STEP_SIZE: usize = 2000;
@@ -53,22 +52,12 @@ const STEP_SIZE: usize = 2000;
 /// The step of a pass that some readers do not wait for is shorter, because it blocks them.
 const SHORT_STEP_SIZE: usize = 250;
 
-/// Interval at which the background task looks for work, and its pause after a failure.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
-const RETRY_AFTER: Duration = Duration::from_secs(30);
-
-/// The pause after a step of the daily pass, as a multiple of the step's duration.
-const PAUSE_FACTOR: u32 = 4;
-
 /// A recheck is scheduled at most this far ahead, in milliseconds. A recheck beyond that limit is
 /// dropped. The daily pass schedules it once it is within the limit.
 const HORIZON_MS: u64 = 2 * DAY_MS;
 
-/// Maximum time that a request waits for a current value before it uses an incomplete one.
-const MAX_WAIT: Duration = Duration::from_secs(1);
-
 /// A value that is computed incrementally from the newest versions of records.
-pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
+pub(in crate::node) trait Tracker: Send + Sync + 'static {
     /// Name of the index in progress reports.
     const NAME: &str;
 
@@ -112,130 +101,6 @@ pub(in crate::node) enum Recheck {
     OnDelivery,
 }
 
-/// A value that is kept up to date with the ledger and the vault, and is shared between requests.
-pub(in crate::node) struct Live<T> {
-    exchange: Arc<Exchange>,
-    follower: Arc<RwLock<Follower<T>>>,
-}
-
-/// A read guard on a value. The value does not change while the guard is held.
-pub(in crate::node) type Snapshot<T> = OwnedRwLockReadGuard<Follower<T>, T>;
-
-impl<T: Tracker> Live<T> {
-    pub(in crate::node) fn new(exchange: Arc<Exchange>) -> Live<T> {
-        let follower = Arc::new(RwLock::new(Follower::new(&exchange)));
-        let background = Live { exchange: exchange.clone(), follower: follower.clone() };
-        owner::spawn_task(T::NAME, background.finish_passes_forever());
-        Live { exchange, follower }
-    }
-
-    /// Makes the daily pass, and finishes the passes for which readers have stopped waiting.
-    async fn finish_passes_forever(self) {
-        loop {
-            let follower = self.follower.read().await;
-            let has_work =
-                follower.last_pass_day.is_some_and(|it| it != Date::of_ms(wall_clock_ms()))
-                    || follower.passes.next(Urgency::Routine).is_some();
-            let is_awaited = follower.passes.next(Urgency::Additive).is_some();
-            let has_begun = follower.last_pass_day.is_some();
-            drop(follower);
-            if !has_work || !has_begun {
-                sleep(POLL_INTERVAL).await;
-                continue;
-            }
-            let started = Instant::now();
-            if let Err(error) = self.step(Urgency::Routine).await.map(drop) {
-                if !error.retryable {
-                    tracing::error!(index = T::NAME, %error, "failed to update an index");
-                }
-                sleep(RETRY_AFTER).await;
-            } else if !is_awaited {
-                sleep(POLL_INTERVAL.min(started.elapsed() * PAUSE_FACTOR)).await;
-            }
-        }
-    }
-
-    /// Whether the value has been requested since the node started.
-    pub(in crate::node) async fn is_in_use(&self) -> bool {
-        self.follower.read().await.last_pass_day.is_some()
-    }
-
-    /// Returns the value, and whether it is current. Waits only briefly for it to become current.
-    pub(in crate::node) async fn latest(&self) -> Result<(Snapshot<T>, bool), NodeError> {
-        self.latest_within(MAX_WAIT).await
-    }
-
-    /// Like `latest`, but waits up to `wait` for the value to become current.
-    pub(in crate::node) async fn latest_within(
-        &self,
-        wait: Duration,
-    ) -> Result<(Snapshot<T>, bool), NodeError> {
-        match timeout(wait, self.current()).await {
-            Ok(current) => Ok((current?, true)),
-            Err(_) => Ok((Follower::snapshot(self.follower.clone().read_owned().await), false)),
-        }
-    }
-
-    /// Modifies the value directly, for example after its settings have changed. `change` may
-    /// block, and returns whether all records must be reconsidered.
-    pub(in crate::node) async fn change(
-        &self,
-        change: impl FnOnce(&mut T) -> bool + Send + 'static,
-    ) {
-        let mut follower = self.follower.clone().write_owned().await;
-        owner::blocking(move || {
-            if change(&mut follower.tracker) {
-                follower.passes.start_all(Urgency::Required, T::TYPES);
-            }
-        })
-        .await;
-    }
-
-    /// Runs `work` with exclusive access to the value, which may not be current. `work` may block.
-    pub(in crate::node) async fn modify<R: Send + 'static>(
-        &self,
-        work: impl FnOnce(&mut T) -> R + Send + 'static,
-    ) -> R {
-        let mut follower = self.follower.clone().write_owned().await;
-        owner::blocking(move || work(&mut follower.tracker)).await
-    }
-
-    /// Returns the value once it reflects everything that the node knew when this was called.
-    pub(in crate::node) async fn current(&self) -> Result<Snapshot<T>, NodeError> {
-        self.after_passes(Urgency::Additive).await
-    }
-
-    /// Like `current`, but does not wait for the records of an agreement that has just begun, nor
-    /// for the removal of those that have just expired at a cutoff. The value has no other record
-    /// that the member may no longer use.
-    pub(in crate::node) async fn usable(&self) -> Result<Snapshot<T>, NodeError> {
-        self.after_passes(Urgency::Required).await
-    }
-
-    async fn after_passes(&self, lowest: Urgency) -> Result<Snapshot<T>, NodeError> {
-        let follower = self.follower.clone().read_owned().await;
-        if follower.is_current(&self.exchange, lowest) {
-            return Ok(Follower::snapshot(follower));
-        }
-        drop(follower);
-        loop {
-            if let Some(snapshot) = self.step(lowest).await? {
-                return Ok(snapshot);
-            }
-        }
-    }
-
-    /// Does one step of the work, without the passes that are less urgent than `lowest`. Returns
-    /// the value if none of that work remains.
-    async fn step(&self, lowest: Urgency) -> Result<Option<Snapshot<T>>, NodeError> {
-        let mut follower = self.follower.clone().write_owned().await;
-        let exchange = self.exchange.clone();
-        let (is_done, follower) =
-            owner::blocking(move || (follower.step(&exchange, lowest), follower)).await;
-        Ok(is_done?.then(|| Follower::snapshot(follower.downgrade())))
-    }
-}
-
 /// A value, and the positions up to which it includes the ledger's events and the vault's arrivals.
 /// It is unrelated to a Raft follower.
 pub(in crate::node) struct Follower<T> {
@@ -263,12 +128,26 @@ pub(in crate::node) struct Follower<T> {
     last_pass_day: Option<Date>,
     next_event: Position,
     next_arrival: u64,
+    progress: ProgressReport,
+}
+
+/// A follower's entry in the list of loading indexes, which ends with the follower.
+struct ProgressReport {
+    exchange: Arc<Exchange>,
+    part: Part,
+}
+
+impl Drop for ProgressReport {
+    fn drop(&mut self) {
+        self.exchange.loading.set_part(self.part, None);
+    }
 }
 
 impl<T: Tracker> Follower<T> {
-    fn new(exchange: &Exchange) -> Follower<T> {
+    fn new(exchange: &Arc<Exchange>, tracker: T, part: Part) -> Follower<T> {
         Follower {
-            tracker: T::default(),
+            tracker,
+            progress: ProgressReport { exchange: exchange.clone(), part },
             due: BTreeSet::new(),
             awaiting_delivery: BTreeSet::new(),
             details: DetailsIndex::default(),
@@ -442,7 +321,7 @@ impl<T: Tracker> Follower<T> {
             let prefix = agreement_view.ledger.records_prefix(*record_type, owner.as_deref())?;
             Ok::<_, NodeError>(prefix.map_or(0, |it| exchange.count_keys(&it)))
         };
-        exchange.loading.set(T::NAME, self.passes.progress(size)?);
+        exchange.loading.set_part(self.progress.part, self.passes.progress(size)?);
         Ok(())
     }
 

@@ -2,19 +2,33 @@
 
 use std::{
     collections::BTreeMap,
-    sync::atomic::{AtomicBool, Ordering},
+    sync::atomic::{AtomicBool, AtomicU64, Ordering},
     time::Duration,
 };
 
 use parking_lot::Mutex;
 use precinto_ports::{LoadProgress, NodeError};
-use tokio::time::{Instant, sleep};
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep, timeout},
+};
 
 #[derive(Default)]
 pub(in crate::node) struct Loading {
-    /// The number of examined records and the total number of records, by index name.
-    progress: Mutex<BTreeMap<&'static str, (u64, u64)>>,
+    /// The number of examined records and the total number of records.
+    progress: Mutex<BTreeMap<Part, (u64, u64)>>,
     has_started: AtomicBool,
+    /// Whether the rates of the active model have loaded since the start, or have failed to.
+    has_rates: watch::Sender<bool>,
+}
+
+/// The name of an index, and the number of one of its parts. Clients see the sum of the parts.
+pub(in crate::node) type Part = (&'static str, u64);
+
+/// Returns a part of an index that no other caller has. Part 0 belongs to [`Loading::set`].
+pub(in crate::node) fn new_part(index: &'static str) -> Part {
+    static NEXT: AtomicU64 = AtomicU64::new(1);
+    (index, NEXT.fetch_add(1, Ordering::Relaxed))
 }
 
 impl Loading {
@@ -28,23 +42,37 @@ impl Loading {
         self.has_started.store(true, Ordering::Relaxed);
     }
 
+    pub(in crate::node) fn finish_rates(&self) {
+        self.has_rates.send_replace(true);
+    }
+
+    /// Waits until the node has loaded the rates after its start, but at most `max_wait`.
+    pub(in crate::node) async fn yield_to_rates(&self, max_wait: Duration) {
+        timeout(max_wait, self.has_rates.subscribe().wait_for(|it| *it)).await.ok();
+    }
+
     /// Records the progress of an index; `None` when the index is complete.
     pub(in crate::node) fn set(&self, index: &'static str, progress: Option<(u64, u64)>) {
+        self.set_part((index, 0), progress);
+    }
+
+    pub(in crate::node) fn set_part(&self, part: Part, progress: Option<(u64, u64)>) {
         match progress {
             // Raise the total to at least `done`. The total is counted in another ledger state than
             // the one from which the records are read, so it may be too low.
-            Some((done, total)) => self.progress.lock().insert(index, (done, total.max(done))),
-            None => self.progress.lock().remove(index),
+            Some((done, total)) => self.progress.lock().insert(part, (done, total.max(done))),
+            None => self.progress.lock().remove(&part),
         };
     }
 
     pub(in crate::node) fn all(&self) -> Vec<LoadProgress> {
-        let progress = |(index, &(done, total)): (&&str, &(u64, u64))| LoadProgress {
-            index: (*index).into(),
-            done,
-            total,
+        let parts = Vec::from_iter(self.progress.lock().clone());
+        let sum = |parts: &[(Part, (u64, u64))]| LoadProgress {
+            index: parts[0].0.0.into(),
+            done: parts.iter().map(|(_, (done, _))| done).sum(),
+            total: parts.iter().map(|(_, (_, total))| total).sum(),
         };
-        self.progress.lock().iter().map(progress).collect()
+        parts.chunk_by(|(a, _), (b, _)| a.0 == b.0).map(sum).collect()
     }
 
     /// Waits while any index is loading. Returns early at `deadline`, or if no index makes progress
@@ -99,7 +127,7 @@ mod tests {
             loading.yield_to_indexes(pause, Instant::now()).now_or_never().is_some(),
             "the wait ends at the deadline"
         );
-        let stalled = tokio::time::timeout(Duration::from_secs(60), waiting).await;
+        let stalled = timeout(Duration::from_secs(60), waiting).await;
         assert!(stalled.is_ok());
     }
 
@@ -114,5 +142,10 @@ mod tests {
         loading.set("names", None);
         assert_eq!(loading.error("names", "index-incomplete", "still loading").loading, None);
         assert_eq!(loading.all(), [LoadProgress { index: "scans".into(), done: 7, total: 7 }]);
+        let part = new_part("scans");
+        loading.set_part(part, Some((1, 10)));
+        assert_eq!(loading.all(), [LoadProgress { index: "scans".into(), done: 8, total: 17 }]);
+        loading.set("scans", None);
+        assert_eq!(loading.all(), [LoadProgress { index: "scans".into(), done: 1, total: 10 }]);
     }
 }

@@ -5,7 +5,7 @@
 //! feed.
 
 pub(super) mod analytics;
-pub(super) mod controls;
+mod controls;
 pub(super) mod cursor;
 pub(super) mod exchange;
 pub(super) mod follower;

@@ -66,6 +66,9 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
 /// requests.
 pub(in crate::node) type Live<P> = follower::Live<Projected<P>>;
 
+/// A test of whether a record's public facts are within the scope of a projection.
+pub(in crate::node) type Scope<'a> = &'a dyn Fn(&Version<Facts>) -> bool;
+
 /// The data that a projection stores for one included record.
 struct IncludedRecord<T> {
     /// The digest that shows whether the record must be read again; see [`content_digest`].
@@ -132,18 +135,21 @@ impl<P: Projection> Default for Projected<P> {
 }
 
 impl<P: Projection> Projected<P> {
-    /// Removes the records that have changed or may no longer be used, and schedules a recheck of
+    /// Removes the records that have changed, are out of scope or may no longer be used, and schedules a recheck of
     /// the others. Returns one item per version: its basis if its document must be read, or else
     /// `None`.
     pub(in crate::node) fn review<'a>(
         &mut self,
         exchange: &Exchange,
         agreement_view: &'a AgreementView,
-        versions: &[Version<Facts>],
+        (versions, covers): (&[Version<Facts>], Scope<'_>),
         schedule: &mut Schedule,
     ) -> Result<Vec<Option<Basis<'a>>>, NodeError> {
         let review = |(index, version): (usize, &Version<Facts>)| {
-            let basis = P::basis(exchange, agreement_view, version)?;
+            let basis = match covers(version) {
+                true => P::basis(exchange, agreement_view, version)?,
+                false => None,
+            };
             let included =
                 self.included_records.get(&version.member).and_then(|it| it.get(version.id));
             if let (Some(basis), Some(included)) = (basis, included) {
@@ -181,6 +187,27 @@ impl<P: Projection> Projected<P> {
         records.insert(version.id, IncludedRecord { content_digest, item, keep_until_ms });
         parsed.ends_ms
     }
+
+    /// Does all three steps of an update.
+    pub(in crate::node) fn update(
+        &mut self,
+        exchange: &Exchange,
+        agreement_view: &AgreementView,
+        (versions, covers): (&[Version<Facts>], Scope<'_>),
+    ) -> Result<Schedule, NodeError> {
+        let mut schedule = Schedule::new();
+        let bases = self.review(exchange, agreement_view, (versions, covers), &mut schedule)?;
+        schedule.extend(each_document(
+            exchange,
+            versions,
+            |index| bases[index].is_some(),
+            |index, copy| {
+                bases[index].map(|basis| ParsedDocument::new(basis, &versions[index], copy))
+            },
+            |index, parsed| self.add(&versions[index], parsed?),
+        )?);
+        Ok(schedule)
+    }
 }
 
 impl<P: Projection> Deref for Projected<P> {
@@ -208,17 +235,6 @@ impl<P: Projection> Tracker for Projected<P> {
         agreement_view: &AgreementView,
         (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
-        let mut schedule = Schedule::new();
-        let bases = self.review(exchange, agreement_view, versions, &mut schedule)?;
-        schedule.extend(each_document(
-            exchange,
-            versions,
-            |index| bases[index].is_some(),
-            |index, copy| {
-                bases[index].map(|basis| ParsedDocument::new(basis, &versions[index], copy))
-            },
-            |index, parsed| self.add(&versions[index], parsed?),
-        )?);
-        Ok(schedule)
+        self.update(exchange, agreement_view, (versions, &|_| true))
     }
 }

@@ -20,7 +20,7 @@ pub(in crate::node) async fn load_indexes(
     analytics: Arc<Analytics>,
 ) {
     exchange.wait_until_caught_up().await;
-    while let Err(error) = load_once(&indexes, &analytics).await {
+    while let Err(error) = load_once(&exchange, &indexes, &analytics).await {
         if !error.retryable {
             tracing::error!(%error, "failed to load the indexes");
         }
@@ -33,7 +33,13 @@ pub(in crate::node) async fn load_indexes(
     exchange.loading.finish_start();
 }
 
-async fn load_once(indexes: &Indexes, analytics: &Analytics) -> Result<(), NodeError> {
-    analytics.load_active_model().await?;
+async fn load_once(
+    exchange: &Exchange,
+    indexes: &Indexes,
+    analytics: &Analytics,
+) -> Result<(), NodeError> {
+    let loaded = analytics.load_active_model().await;
+    exchange.loading.finish_rates();
+    loaded?;
     indexes.load_for_checks().await
 }

@@ -6,13 +6,16 @@ use prometheus::{GaugeVec, IntGaugeVec, Result};
 use super::register::Registrar;
 
 /// The codes of the warnings. Each has a gauge, which is zero while the warning is absent.
-const CODES: [&str; 6] = [
+const CODES: [&str; 9] = [
     "not-better-than-random",
     "worse-than-card",
     "scores-not-recorded",
     "not-evaluated",
     "unknown-values",
     "unusual-scores",
+    "vanished-fields",
+    "random-among-the-rest",
+    "thin-window",
 ];
 
 #[derive(Clone)]

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use precinto_analytics::card::Warning;
+use precinto_analytics::{Window, card::Warning};
 use precinto_ports::NodeError;
 use precinto_protocol::records::RecordId;
 use precinto_records::{Facts, RecordType};
@@ -79,7 +79,7 @@ impl Analytics {
         self.exchange.check_caught_up().await?;
         let model = self.models.load_evaluable(id, &id.to_string()).await?;
         let EvaluableModel::External(external) = &model else { return Ok(()) };
-        let rates_version = RatesVersion::of(&self.current_rates().await?.0);
+        let rates_version = RatesVersion::of(&self.rates(Window::All).await?.current().await?.0);
         (_, condition.warnings) = self.known_verdict(&model, &rates_version);
         if condition.next_record_check.is_none_or(|it| it <= Instant::now()) {
             let started = Instant::now();

@@ -11,7 +11,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_analytics::{Period, References, Review};
+use precinto_analytics::{Period, References, Review, Window};
 use precinto_ports::{NodeError, codes};
 use precinto_protocol::hash::Hash;
 use tokio::{
@@ -19,7 +19,11 @@ use tokio::{
     time::timeout,
 };
 
-use super::{models::EvaluableModel, rates::Rates, supplied_scores::SuppliedScores};
+use super::{
+    models::EvaluableModel,
+    rates::{Rates, today},
+    supplied_scores::SuppliedScores,
+};
 
 /// Maximum number of cached queries. Queued queries keep their models in memory, so they have the
 /// lower limit `MAX_WAITING`.
@@ -52,6 +56,12 @@ pub(super) struct EvaluationJob {
 type Key = (Vec<Hash>, Period);
 
 impl EvaluationJob {
+    /// Returns the months of results that the evaluation needs.
+    pub(super) fn window(&self) -> Window {
+        let cards = Vec::from_iter(self.models.iter().map(EvaluableModel::card));
+        self.period.needed_window(&cards, today())
+    }
+
     fn key(&self) -> Key {
         let models = self.models.iter().map(EvaluableModel::digest);
         (models.chain(self.scores.as_ref().map(|it| it.digest)).collect(), self.period)
@@ -61,7 +71,9 @@ impl EvaluationJob {
 /// A marker of the rates' state, which shows whether an evaluation is outdated.
 #[derive(Clone)]
 pub(super) struct RatesVersion {
-    /// Number of control results that were added or removed since the node started.
+    /// The id of the rates. The changes of different rates are unrelated.
+    id: u64,
+    /// Number of control results that were added or removed since the rates were created.
     changes: u64,
     labelled_results: u64,
     references: Arc<References>,
@@ -71,7 +83,8 @@ impl RatesVersion {
     pub(super) fn of(rates: &Rates) -> RatesVersion {
         let references = rates.history.references().clone();
         RatesVersion {
-            changes: rates.added + rates.removed,
+            id: rates.id,
+            changes: rates.history_changes.added + rates.history_changes.removed,
             labelled_results: rates.history.labelled_count(),
             references,
         }
@@ -114,9 +127,9 @@ struct Entry {
     pending_job: Option<EvaluationJob>,
     /// The time at which the query was last queued.
     queued_at: Instant,
-    /// The value of `RatesVersion::changes` when a client first requested the metrics. An
+    /// The id and the changes of the rates when a client first requested the metrics. An
     /// evaluation satisfies that client if the evaluated rates include at least this many changes.
-    required_changes: Option<u64>,
+    required_changes: Option<(u64, u64)>,
 }
 
 #[derive(Default)]
@@ -137,6 +150,7 @@ impl Evaluation {
         let is_tolerated = freshness != Freshness::Metrics
             && changes as f64 <= TOLERATED_CHANGE_FRACTION * rates_version.labelled_results as f64;
         self.finished_at.elapsed() < MAX_VERDICT_AGE
+            && current_version.id == rates_version.id
             && Arc::ptr_eq(&current_version.references, &rates_version.references)
             && (changes == 0 || is_tolerated)
     }
@@ -177,19 +191,20 @@ impl Evaluations {
             // While control results keep arriving, no evaluation includes the newest one. So accept
             // an evaluation that includes the results that existed at the client's first request.
             let required_changes = entry.required_changes.take();
-            is_current |=
-                entry
-                    .last_evaluation
-                    .as_ref()
-                    .filter(|evaluation| evaluation.finished_at.elapsed() < OUTCOME_GRACE_PERIOD)
-                    .is_some_and(|evaluation| {
-                        evaluation.rates_version.as_ref().zip(required_changes).is_some_and(
-                            |(rates_version, changes)| rates_version.changes >= changes,
-                        )
-                    });
-            let earlier_requirement = required_changes.filter(|_| entry.pending_job.is_some());
-            entry.required_changes =
-                (!is_current).then_some(earlier_requirement.unwrap_or(current_version.changes));
+            is_current |= entry
+                .last_evaluation
+                .as_ref()
+                .filter(|evaluation| evaluation.finished_at.elapsed() < OUTCOME_GRACE_PERIOD)
+                .is_some_and(|evaluation| {
+                    evaluation.rates_version.as_ref().zip(required_changes).is_some_and(
+                        |(version, (id, changes))| version.id == id && version.changes >= changes,
+                    )
+                });
+            let earlier_requirement = required_changes
+                .filter(|(id, _)| *id == current_version.id && entry.pending_job.is_some());
+            entry.required_changes = (!is_current).then_some(
+                earlier_requirement.unwrap_or((current_version.id, current_version.changes)),
+            );
         }
         let is_too_recent_to_repeat = |evaluation: &Evaluation| {
             evaluation.finished_at.elapsed() < MIN_PAUSE.max(evaluation.duration * PAUSE_FACTOR)

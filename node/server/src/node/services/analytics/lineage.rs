@@ -9,12 +9,15 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_analytics::{Health, MissingRecords, TrainingRecords};
+use precinto_analytics::{Health, MissingRecords, TrainingRecords, Window};
 use precinto_ports::{NodeError, codes};
 use precinto_protocol::records::RecordId;
 use tokio::sync::Mutex as AsyncMutex;
 
-use super::{models::Models, rates::Rates};
+use super::{
+    models::Models,
+    rates::{Rates, today},
+};
 use crate::node::owner;
 
 /// Maximum size of a manifest that is read, in bytes: about sixteen million records.
@@ -39,37 +42,42 @@ pub(super) struct Lineage {
 
 /// The result of comparing a model's training records with the usable control results.
 struct Comparison {
-    /// The value of [`Rates::added`] at the time of the comparison.
+    /// The id of the rates, the number of their removed results, and that of their expired ones.
+    losses: (u64, u64, usize),
+    /// The number of results that had been added to the rates.
     added_count: u64,
-    /// The value of [`Rates::removed`] at the time of the comparison.
-    removed_count: u64,
-    /// The size of [`Rates::expired`] at the time of the comparison.
-    expired_count: usize,
     missing: MissingRecords,
 }
 
 impl Lineage {
-    pub(super) fn health(&self, rates: &Rates) -> Health {
+    /// Checks the training records of a model with `window`, against the rates of any window.
+    pub(super) fn health(&self, rates: &Rates, window: Window) -> Health {
+        let Rates { id, history, history_changes, aged, aged_changes, expired, .. } = rates;
+        let losses = (*id, history_changes.removed + aged_changes.removed, expired.len());
+        let added_count = history_changes.added + aged_changes.added;
         let mut last_comparison = self.last_comparison.lock();
         // Compare again if a control result was removed, because it may be a training record. Also
         // compare again if a result was added while some training record was uncovered, because the
         // added result may be that record.
         let still_valid = last_comparison.take().filter(|last| {
-            (last.removed_count, last.expired_count) == (rates.removed, rates.expired.len())
-                && (last.added_count == rates.added
+            last.losses == losses
+                && (last.added_count == added_count
                     || last.missing.uncovered.iter().all(|count| *count == 0))
         });
         let missing = still_valid.map_or_else(
-            || self.trained_on.count_missing(&rates.history, &rates.expired),
+            || self.trained_on.count_missing((history, aged), expired),
             |last| last.missing,
         );
-        let comparison = last_comparison.insert(Comparison {
-            added_count: rates.added,
-            removed_count: rates.removed,
-            expired_count: rates.expired.len(),
-            missing,
-        });
-        self.trained_on.health(&rates.history, &comparison.missing)
+        let comparison = last_comparison.insert(Comparison { losses, added_count, missing });
+        let first_month = window.first_month(today());
+        let mut health = self.trained_on.health(history, first_month, &comparison.missing);
+        if rates.window >= window {
+            let cases = history.members(first_month).map(|(_, cases)| cases).sum();
+            health.warnings.extend(
+                window.thinness_warning(cases, health.records - health.uncovered - health.expired),
+            );
+        }
+        health
     }
 }
 

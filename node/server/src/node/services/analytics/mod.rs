@@ -3,22 +3,24 @@
 //! operator or one kind of goods.
 //!
 //! Training and evaluation ([`testing`]) run in other processes. The node only loads validated
-//! models ([`models`]) and keeps the rates of all usable results in memory ([`rates`]). It computes
+//! models ([`models`]) and keeps the rates of their [`windows`] in memory ([`rates`]). It computes
 //! the rates with the published [`tables`]. Neither rates nor declarations are ever written to
 //! disk.
 
 mod answers;
 mod approved;
+mod drift;
 mod evaluations;
 mod external;
 mod lineage;
+mod live_rates;
 mod models;
 mod rates;
-mod recounting;
 mod results;
 mod supplied_scores;
 mod tables;
 mod testing;
+mod windows;
 
 use std::{
     collections::BTreeMap,
@@ -28,38 +30,41 @@ use std::{
 
 use parking_lot::Mutex;
 use precinto_analytics::{
-    Consignment, DriftMonitor, Health, HitRate, card::Warning, classifier::AnyCard,
+    Consignment, DEFAULT_WINDOW_RESULTS, DriftMonitor, Health, HitRate, Window, card::Warning,
+    classifier::AnyCard,
 };
 use precinto_exchange::IdKeys;
 use precinto_ports::{
     AnalyticsPort, EvaluationQuery, HitRateRow, ModelHealth, NodeError, PortFuture, ResultsPage,
     ResultsQuery, ScoreRequest, Scores, codes,
 };
-use precinto_protocol::{hash::Hash, outcome::code::UNKNOWN_CONTRACT, records::RecordId};
+use precinto_protocol::{
+    outcome::code::UNKNOWN_CONTRACT,
+    records::{Month, RecordId},
+};
 use precinto_records::{Declaration, RecordType};
 use serde_json::Value;
 use tokio::{
-    sync::{OwnedMutexGuard, OwnedRwLockReadGuard, Semaphore},
+    sync::{OwnedMutexGuard, Semaphore},
     time::{interval, timeout},
 };
 use zeroize::Zeroizing;
 
-pub(in crate::node) use self::rates::Rates;
 use self::{
     approved::{Condition, RecordCounts},
+    drift::Drift,
     evaluations::{Evaluations, RatesVersion},
     external::ExternalModel,
     lineage::{Lineages, MAX_MANIFEST_BYTES},
+    live_rates::{LiveRates, RatesGuard, ScoringRates},
     models::{EvaluableModel, Models},
-    recounting::{ScoringRates, TablesSlot},
+    rates::{Rates, today},
     tables::Tables,
+    testing::untested_report,
+    windows::Windows,
 };
 use super::{
-    controls::Controls,
-    exchange::Exchange,
-    follower::{Follower, Live, Tracker},
-    ledger_state::LedgerState,
-    search::Indexes,
+    exchange::Exchange, ledger_state::LedgerState, projection::Projection, search::Indexes,
 };
 use crate::node::{owner, port::internal};
 
@@ -82,16 +87,8 @@ const MAX_EXPLAINED_NODES: usize = 10_000_000;
 const NO_REGISTRY_HINT: &str =
     "This network has no model registry. Use `precinto score --model-file`.";
 
-/// A read lock on the rates.
-type RatesGuard = OwnedRwLockReadGuard<Follower<Controls>, Rates>;
-
-/// Statistics on the declarations that the active model has scored recently.
-#[derive(Default)]
-struct ModelDrift {
-    /// Commitment of the model to which the statistics belong.
-    commitment: Option<Hash>,
-    monitor: DriftMonitor,
-}
+/// The window from which a summary of recent months takes its hit rates.
+const SUMMARY_WINDOW: Window = Window::Months(12);
 
 /// The analytics of one channel at a node.
 pub(in crate::node) struct Analytics {
@@ -99,15 +96,11 @@ pub(in crate::node) struct Analytics {
     models: Arc<Models>,
     lineages: Arc<Lineages>,
     evaluations: Evaluations,
-    drift: Mutex<ModelDrift>,
+    drift: Drift,
     /// The approved external models.
     approved: Mutex<BTreeMap<RecordId, Condition>>,
-    tables: Tables,
-    controls: Arc<Live<Controls>>,
-    /// The newest tables that a request has seen.
-    requested_tables: TablesSlot,
-    /// The tables with which all results are counted.
-    applied_tables: TablesSlot,
+    tables: Arc<Tables>,
+    windows: Windows<LiveRates>,
     scoring_slots: Arc<Semaphore>,
     /// Held while an external model's manifest is checked, so that concurrent requests do not
     /// multiply memory use.
@@ -119,7 +112,6 @@ impl Analytics {
     /// used.
     pub(in crate::node) fn start(
         exchange: Arc<Exchange>,
-        controls: Arc<Live<Controls>>,
         indexes: Arc<Indexes>,
         lookup_key: Zeroizing<[u8; 32]>,
     ) -> Arc<Analytics> {
@@ -128,24 +120,22 @@ impl Analytics {
             lineages: Arc::new(Lineages::new(models.clone())),
             models,
             evaluations: Evaluations::default(),
-            drift: Mutex::default(),
+            drift: Drift::default(),
             approved: Mutex::default(),
-            tables: Tables::new(exchange.clone(), indexes, lookup_key),
-            controls,
-            requested_tables: TablesSlot::default(),
-            applied_tables: TablesSlot::default(),
+            tables: Arc::new(Tables::new(exchange.clone(), indexes, lookup_key)),
+            windows: Windows::default(),
             scoring_slots: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
             manifest_lock: Arc::default(),
             exchange,
         });
-        owner::spawn_task("rates", analytics.clone().keep_rates_current());
-        owner::spawn_task("recounting", analytics.clone().apply_tables_forever());
+        owner::spawn_task("active model", analytics.clone().watch_active());
         owner::spawn_task("evaluations", analytics.clone().evaluate_forever());
         owner::spawn_task("approved models", analytics.clone().watch_approved());
         analytics
     }
 
-    async fn keep_rates_current(self: Arc<Self>) {
+    /// Keeps the active model's rates loaded, and its verdict and metrics current.
+    async fn watch_active(self: Arc<Self>) {
         let mut timer = interval(UPDATE_INTERVAL);
         timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         let mut last_failed_load: Option<(RecordId, Instant)> = None;
@@ -153,25 +143,9 @@ impl Analytics {
             timer.tick().await;
             let exchange = self.exchange.clone();
             let active = owner::blocking(move || active_model(&exchange)).await.ok();
-            if active.is_none() {
-                self.update_record_metrics(RecordCounts::default());
-                self.update_model_metrics(None);
-            }
-            let needs_rates = active.is_some() || self.has_rates();
-            if !needs_rates || self.exchange.check_caught_up().await.is_err() {
+            if active.is_some() && self.exchange.check_caught_up().await.is_err() {
                 continue;
             }
-            // Enable the rates first. One pass over all records builds both the rates and the
-            // counters of control results. If a request for the counters started that pass while
-            // the rates were disabled, the rates would need a second pass.
-            if let Err(error) = self.request_tables().await {
-                tracing::error!(%error, "failed to read the tables for scoring");
-                continue;
-            }
-            let lineage = match active {
-                Some(id) => self.lineages.load(id).await.ok(),
-                None => None,
-            };
             // If the model failed to load, skip it for `WAIT_TIMEOUT`. Otherwise this loop would
             // read it again twice a second.
             let model = match active.filter(|active_id| {
@@ -186,27 +160,109 @@ impl Analytics {
                 }
                 None => None,
             };
-            match self.current_rates().await {
-                Ok((rates, _)) => {
-                    self.update_model_metrics(model.as_ref().zip(Some(&RatesVersion::of(&rates))));
-                    let health = owner::blocking(move || lineage.map(|it| it.health(&rates))).await;
-                    let counts =
-                        health.map(|it| RecordCounts { all: it.records, uncovered: it.uncovered });
-                    self.update_record_metrics(counts.unwrap_or_default());
-                }
-                Err(error) => tracing::error!(%error, "failed to update the rates for scoring"),
-            }
+            self.windows.keep(model.as_ref().map(|it| it.window()), Instant::now());
+            let Some(model) = model else {
+                self.update_record_metrics(RecordCounts::default());
+                self.update_model_metrics(None, Vec::new());
+                continue;
+            };
+            let lineage = self.lineages.load(model.record.id).await.ok();
+            // The rates log their own failures.
+            let Ok(rates) = self.exact_rates(model.window()).await else { continue };
+            let rates_version = RatesVersion::of(&rates);
+            let health =
+                owner::blocking(move || lineage.map(|it| it.health(&rates, rates.window))).await;
+            let counts =
+                health.as_ref().map(|it| RecordCounts { all: it.records, uncovered: it.uncovered });
+            self.update_record_metrics(counts.unwrap_or_default());
+            self.update_model_metrics(
+                Some((&model, &rates_version)),
+                health.map_or(Vec::new(), |it| it.warnings),
+            );
         }
     }
 
     /// Loads the active model and its rates, if a model is active.
     pub(in crate::node) async fn load_active_model(&self) -> Result<(), NodeError> {
         let Ok(id) = active_model(&self.exchange) else { return Ok(()) };
-        self.request_tables().await?;
         // A model that cannot be loaded fails each request immediately, so it causes no wait.
-        self.models.load(id, &id.to_string()).await.ok();
+        let Ok(model) = self.models.load(id, &id.to_string()).await else { return Ok(()) };
+        let rates = self.rates(model.window()).await?;
         self.lineages.load(id).await.ok();
-        self.current_rates().await.map(drop)
+        rates.current().await.map(drop)
+    }
+
+    /// Returns the rates of exactly this window, which begin to load at the first request.
+    async fn rates(&self, window: Window) -> Result<Arc<LiveRates>, NodeError> {
+        let tables = (self.tables.clone(), self.tables.current().await?);
+        Ok(self
+            .windows
+            .get_or_create(window, || LiveRates::start(self.exchange.clone(), window, tables)))
+    }
+
+    /// Returns the rates of this window, or of a longer one that is loaded.
+    async fn rates_covering(&self, window: Window) -> Result<Arc<LiveRates>, NodeError> {
+        self.rates(self.windows.covering(window).unwrap_or(window)).await
+    }
+
+    /// Waits at most `WAIT_TIMEOUT` until the rates of exactly this window are current.
+    async fn exact_rates(&self, window: Window) -> Result<RatesGuard, NodeError> {
+        self.wait_for_loading(async { Ok(self.rates(window).await?.current().await?.0) }).await
+    }
+
+    /// Like [`Self::exact_rates`], but accepts a longer window that is loaded.
+    async fn current_rates(&self, window: Window) -> Result<RatesGuard, NodeError> {
+        self.exact_rates(self.windows.covering(window).unwrap_or(window)).await
+    }
+
+    /// Returns the rates for the health of a model with `window`. Listing the models must not load
+    /// many old results, so these may be the active model's rates although they are shorter.
+    async fn rates_for_health(&self, window: Window) -> Result<RatesGuard, NodeError> {
+        // Right after a start, the active model's window is not recorded yet.
+        let active = match active_model(&self.exchange) {
+            Ok(id) => self.models.load(id, &id.to_string()).await.ok().map(|it| it.window()),
+            Err(_) => None,
+        };
+        if let Some(active) = active.filter(|_| self.windows.covering(window).is_none()) {
+            let rates = self.current_rates(active).await?;
+            if rates.aged.len() >= DEFAULT_WINDOW_RESULTS {
+                return Ok(rates);
+            }
+        }
+        self.current_rates(window).await
+    }
+
+    async fn health(&self, id: RecordId) -> Result<ModelHealth, NodeError> {
+        self.exchange.check_caught_up().await?;
+        let model = self.models.load_evaluable(id, &id.to_string()).await?;
+        let window = Window::from(model.card().and_then(|it| it.window));
+        let (health, rates) = if let EvaluableModel::External(external) = &model {
+            (self.external_health(external.clone()).await?, self.rates_for_health(window).await?)
+        } else {
+            let lineage = self.wait_for_loading(self.lineages.load(id)).await?;
+            let rates = self.rates_for_health(window).await?;
+            owner::blocking(move || (lineage.health(&rates, window), rates)).await
+        };
+        let rates_version = (rates.window >= window).then(|| RatesVersion::of(&rates));
+        drop(rates);
+        let report = match rates_version {
+            Some(version) => self.verdict(&model, &version).await,
+            None => untested_report(&model),
+        };
+        Ok(answers::health(health, report))
+    }
+
+    /// Checks that the member's nodes can score with a model. If its window differs from the active
+    /// model's, first loads its rates, so that this node scores without a pause.
+    async fn prepare_activation(&self, id: RecordId) -> Result<(), NodeError> {
+        let window = self.models.load(id, &id.to_string()).await?.window();
+        if window != Window::All {
+            self.exchange.siblings.check_release("cannot score with a model that has a window")?;
+        }
+        if self.windows.active().is_some_and(|active| active != window) {
+            drop(self.exact_rates(window).await?);
+        }
+        Ok(())
     }
 
     async fn lock_manifests(&self) -> Result<OwnedMutexGuard<()>, NodeError> {
@@ -235,7 +291,7 @@ impl Analytics {
     ) -> Result<T, NodeError> {
         let message = "the rates are not ready yet";
         let timeout_error =
-            |_| self.exchange.loading.error(Controls::NAME, codes::RATES_LOADING, message);
+            |_| self.exchange.loading.error(Rates::NAME, codes::RATES_LOADING, message);
         timeout(WAIT_TIMEOUT, loading).await.map_err(timeout_error)?
     }
 
@@ -273,8 +329,9 @@ impl Analytics {
         let permit = permit.map_err(|_| {
             NodeError::new(codes::OVERLOADED, "too many scoring requests are waiting").retryable()
         })?;
-        let ScoringRates { rates, tables, is_recounting } =
-            self.wait_for_loading(self.rates_for_scoring()).await?;
+        let ScoringRates { rates, tables, is_recounting } = self
+            .wait_for_loading(async { self.rates(loaded.window()).await?.for_scoring().await })
+            .await?;
         let (since_training, mut warnings) =
             self.known_verdict(&EvaluableModel::BuiltIn(loaded.clone()), &RatesVersion::of(&rates));
         let member = self.exchange.member.clone();
@@ -296,7 +353,7 @@ impl Analytics {
             let declarations =
                 request.declarations.iter().take_while(|_| live_request.strong_count() > 0);
             let scores: Vec<Option<_>> = declarations.map(score).collect();
-            (scores, scorer.result_count(), lineage.map(|it| it.health(&rates)))
+            (scores, scorer.result_count(), lineage.map(|it| it.health(&rates, rates.window)))
         })
         .await;
         match health {
@@ -322,7 +379,7 @@ impl Analytics {
         valid_scores.iter().for_each(|score| request_drift.add(&loaded.model, score));
         warnings.extend(request_drift.warnings(&loaded.model));
         if is_active {
-            self.record_scores(&loaded, &valid_scores);
+            self.drift.add(&loaded, &valid_scores);
         }
         Ok(Scores {
             model: loaded.card.reference.clone(),
@@ -366,24 +423,11 @@ impl AnalyticsPort for Analytics {
     }
 
     fn model_health(&self, id: RecordId) -> PortFuture<'_, ModelHealth> {
-        Box::pin(async move {
-            self.exchange.check_caught_up().await?;
-            let model = self.models.load_evaluable(id, &id.to_string()).await?;
-            if let EvaluableModel::External(external_model) = model.clone() {
-                let health = self.external_health(external_model).await?;
-                let rates_version =
-                    RatesVersion::of(&self.wait_for_loading(self.current_rates()).await?.0);
-                return Ok(answers::health(health, self.verdict(&model, &rates_version).await));
-            }
-            let (lineage, (rates, _)) = self
-                .wait_for_loading(async {
-                    Ok((self.lineages.load(id).await?, self.current_rates().await?))
-                })
-                .await?;
-            let (rates_version, health) =
-                owner::blocking(move || (RatesVersion::of(&rates), lineage.health(&rates))).await;
-            Ok(answers::health(health, self.verdict(&model, &rates_version).await))
-        })
+        Box::pin(self.health(id))
+    }
+
+    fn vanished_fields(&self) -> Option<String> {
+        self.drift.vanished_fields()
     }
 
     fn evaluate(&self, query: EvaluationQuery) -> PortFuture<'_, Value> {
@@ -399,7 +443,7 @@ impl AnalyticsPort for Analytics {
     }
 
     fn check_model(&self, id: RecordId) -> PortFuture<'_, ()> {
-        Box::pin(async move { self.models.load(id, &id.to_string()).await.map(drop) })
+        Box::pin(self.prepare_activation(id))
     }
 
     fn check_external(&self, id: RecordId) -> PortFuture<'_, ()> {
@@ -434,16 +478,31 @@ impl AnalyticsPort for Analytics {
         })
     }
 
-    fn hit_rates(&self, member: Option<String>) -> PortFuture<'_, (Vec<HitRateRow>, bool)> {
+    fn hit_rates(
+        &self,
+        member: Option<String>,
+        first_month: Month,
+    ) -> PortFuture<'_, (Vec<HitRateRow>, bool)> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            self.request_tables().await?;
-            let (controls, is_current) = self.controls.latest().await?;
+            // The window depends only on the request, so that every node forms the same cases.
+            let is_recent = first_month >= SUMMARY_WINDOW.first_month(today());
+            let window = if is_recent { SUMMARY_WINDOW } else { Window::All };
+            let (rates, is_current) = self.rates(window).await?.latest().await?;
             let row = |(member, rate): (&str, &HitRate)| {
-                let HitRate { month, model, controls, findings, unlabelled } = rate.clone();
-                HitRateRow { member: member.into(), month, model, controls, findings, unlabelled }
+                let HitRate { month, model, controls, findings, unlabelled, named_models } =
+                    rate.clone();
+                HitRateRow {
+                    member: member.into(),
+                    month,
+                    model,
+                    controls,
+                    findings,
+                    unlabelled,
+                    named_models,
+                }
             };
-            let rates = controls.rates.history.hit_rates();
+            let rates = rates.history.hit_rates();
             let rates = rates
                 .filter(|(row_member, _)| member.as_deref().is_none_or(|id| id == *row_member));
             Ok((rates.map(row).collect(), is_current))

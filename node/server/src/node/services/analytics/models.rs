@@ -4,7 +4,7 @@ use std::{collections::VecDeque, sync::Arc};
 
 use parking_lot::Mutex;
 use precinto_analytics::{
-    FEATURE_VERSION, MAX_MODEL_BYTES, Model,
+    MAX_MODEL_BYTES, Model, WINDOW_FEATURE_VERSION, Window,
     card::{Card, Evaluation, File},
     classifier::AnyCard,
 };
@@ -49,6 +49,12 @@ pub(super) enum EvaluableModel {
     },
 }
 
+impl LoadedModel {
+    pub(super) fn window(&self) -> Window {
+        self.model.window()
+    }
+}
+
 impl EvaluableModel {
     /// Returns a digest of everything that an evaluation needs to know about the model.
     pub(super) fn digest(&self) -> Hash {
@@ -67,10 +73,15 @@ impl EvaluableModel {
         }
     }
 
-    /// Returns the test on the model's card.
+    /// Returns the card of a built-in model.
+    pub(super) fn card(&self) -> Option<&Card> {
+        if let EvaluableModel::BuiltIn(model) = self { Some(&model.card) } else { None }
+    }
+
+    /// Returns the test on the model's card, if it is conclusive.
     pub(super) fn card_evaluation(&self) -> Option<&Evaluation> {
         match self {
-            EvaluableModel::BuiltIn(model) => model.card.evaluation.as_ref(),
+            EvaluableModel::BuiltIn(model) => model.card.conclusive_evaluation(),
             EvaluableModel::External(model) => model.card.evaluation.as_ref(),
             EvaluableModel::Unregistered { .. } => None,
         }
@@ -157,22 +168,16 @@ impl Models {
             }
         };
         let version = card.feature_version;
-        if version > FEATURE_VERSION {
+        if version > WINDOW_FEATURE_VERSION {
             let problem = format!(
-                "the model needs feature version {version}, but this node has version {FEATURE_VERSION}"
+                "the model needs feature version {version}, but this node has version {WINDOW_FEATURE_VERSION}"
             );
             return Err(invalid(&record, &problem));
         }
         let file = self.read_file(&record, &card.file, MAX_MODEL_BYTES as u64).await?;
         let model = owner::blocking(move || Model::read(&file)).await;
-        let model = model.map_err(|error| invalid(&record, &error))?;
-        let model = model.with_default_currency(card.currency).with_default_version(version);
-        if model.feature_version() != version {
-            let problem = format!(
-                "the model file does not have the features of version {version}, which its card names"
-            );
-            return Err(invalid(&record, &problem));
-        }
+        let model =
+            model.and_then(|it| it.with_card(&card)).map_err(|error| invalid(&record, &error))?;
         Ok(LoadedModel { commitment, record, card, model })
     }
 

@@ -38,8 +38,9 @@ pub(super) fn page(exchange: &Exchange, query: &ResultsQuery) -> Result<ResultsP
         after.as_ref(),
         |version| {
             let key = RecordKey::of(&version);
-            if let Some(result) =
-                training_result(exchange, &agreement_view, version, query.omits_documents)?
+            if matches!(&version.facts, Facts::Control(it) if query.months.contains(&it.month))
+                && let Some(result) =
+                    training_result(exchange, &agreement_view, version, query.omits_documents)?
             {
                 bytes += result.document.as_ref().map_or(0, String::len);
                 page.results.push(result);

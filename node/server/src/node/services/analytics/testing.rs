@@ -2,25 +2,27 @@
 //! models' test data.
 
 use std::{
+    collections::BTreeSet,
     sync::Arc,
     time::{Duration, Instant},
 };
 
 use precinto_analytics::{
-    Assignment, DriftMonitor, External, MAX_MODEL_BYTES, ModelDescription, Period, Review, Score,
-    Verdict,
+    Assignment, External, MAX_MODEL_BYTES, ModelDescription, Period, Review, Verdict, Window,
     card::{Evaluation, Warning},
 };
 use precinto_ports::{EvaluationQuery, ModelStanding, NodeError, codes};
-use precinto_protocol::{aeo::Date, hash::Hash};
+use precinto_protocol::hash::Hash;
 use serde_json::Value;
 
 use super::{
-    Analytics, ModelDrift, WAIT_TIMEOUT,
+    Analytics, WAIT_TIMEOUT,
     approved::RecordCounts,
     evaluations::{EvaluationJob, Freshness, LatestOutcome, Outcome, RatesVersion},
     external,
+    live_rates::LiveRates,
     models::{EvaluableModel, LoadedModel},
+    rates::today,
     supplied_scores::SuppliedScores,
 };
 use crate::{
@@ -30,6 +32,10 @@ use crate::{
 
 /// Maximum time that a request for a model's health waits for the verdict.
 const VERDICT_WAIT: Duration = Duration::from_secs(5);
+
+/// Maximum number of other models with which an evaluation checks the random controls. The cache of
+/// models must hold them together with the active model.
+const MAX_SELECTORS: usize = 2;
 
 /// A verdict with its warnings.
 pub(super) type VerdictReport = (ModelStanding, Vec<Warning>);
@@ -61,20 +67,20 @@ impl Analytics {
             // Supplied scores may concern controls from before the registration.
             external.judged_from_ms = 0;
         }
-        let (rates, tables) = self.current_rates().await?;
+        let live_rates = self.rates_covering(job.window()).await?;
+        let selectors = self.selectors(job, &live_rates).await?;
+        let (rates, tables) = live_rates.current().await?;
         *rates_version = Some(RatesVersion::of(&rates));
         let member = self.exchange.member.clone();
         let period = job.period;
-        let today = Date::of_ms(
-            std::time::UNIX_EPOCH.elapsed().map_or(0, |elapsed| elapsed.as_millis() as u64),
-        );
         let scores = job.scores.clone();
         let build_assignment = move || {
             let snapshot = rates.history.snapshot();
             // Release the rates before the long part, because an update would make scoring wait.
             drop(rates);
             let scores = scores.as_ref().map(|it| &it.by_record);
-            Assignment::new(&member, (snapshot, &tables.tables), models, (period, today), scores)
+            Assignment::new(&member, (snapshot, &tables.tables), models, (period, today()), scores)
+                .with_selectors(selectors)
         };
         let assignment = owner::blocking(build_assignment).await;
         // The assignment is the input of the evaluation. A child process evaluates it, unless it is
@@ -86,6 +92,37 @@ impl Analytics {
             false => evaluating::evaluate(owner::blocking(move || assignment.encode()).await).await,
         };
         review.map(Arc::new).map_err(|cause| NodeError::new(codes::INTERNAL, cause))
+    }
+
+    /// Returns the newest built-in models that have selected controls, other than those of `job`.
+    async fn selectors(
+        &self,
+        job: &EvaluationJob,
+        live_rates: &LiveRates,
+    ) -> Result<Vec<(Vec<u8>, ModelDescription)>, NodeError> {
+        let first_month = job.window().first_month(today()).to_string();
+        let (rates, _) = live_rates.current().await?;
+        let own = rates
+            .history
+            .hit_rates()
+            .filter(|(member, rate)| *member == self.exchange.member && rate.month >= first_month);
+        let mut names = Vec::from_iter(own.filter_map(|(_, rate)| rate.model.clone()));
+        drop(rates);
+        let mut seen = BTreeSet::from_iter(job.models.iter().map(|it| it.name().to_owned()));
+        names.reverse();
+        names.retain(|name| seen.insert(name.clone()));
+        let keys = self.exchange.id_keys().await?;
+        let mut selectors = Vec::new();
+        for name in names.into_iter().take(MAX_SELECTORS) {
+            // A result may name any model, also one that is external, withdrawn or not registered.
+            let Ok((id, _)) = self.resolve_model(&keys, Some(&name)) else { continue };
+            match self.models.load(id, &name).await {
+                Ok(model) => selectors.push(self.describe(&EvaluableModel::BuiltIn(model)).await?),
+                Err(error) if error.retryable => return Err(error),
+                Err(_) => {}
+            }
+        }
+        Ok(selectors)
     }
 
     /// Returns the model's file (empty for an external model) and its description, as inputs of an
@@ -104,7 +141,7 @@ impl Analytics {
             }
             EvaluableModel::External(registered) => {
                 let lineage = self.lineages.load(registered.record.id).await?;
-                let (rates, _) = self.current_rates().await?;
+                let (rates, _) = self.rates(Window::All).await?.current().await?;
                 let first_day = move || lineage.trained_on.first_day_after_training(&rates.history);
                 (owner::blocking(first_day).await, registered.registered_ms)
             }
@@ -128,7 +165,7 @@ impl Analytics {
             external::uploaded_records(&exchange, &manifest)
         };
         let records = owner::blocking(read).await?;
-        let (rates, _) = self.wait_for_loading(self.current_rates()).await?;
+        let rates = self.current_rates(Window::All).await?;
         let first_day = move || records.first_day_after_training(&rates.history);
         Ok(EvaluableModel::Unregistered { unseen_from: owner::blocking(first_day).await })
     }
@@ -163,7 +200,7 @@ impl Analytics {
         }
         let period = Period { from: query.from, until: query.until };
         let job = EvaluationJob { models, period, scores };
-        let rates_version = RatesVersion::of(&self.wait_for_loading(self.current_rates()).await?.0);
+        let rates_version = RatesVersion::of(&*self.current_rates(job.window()).await?);
         let latest = self.evaluations.wait_for_current(
             &job,
             (Freshness::Metrics, &rates_version),
@@ -218,21 +255,6 @@ impl Analytics {
         )
     }
 
-    /// Adds the active model's scores to the drift monitor, which feeds the metrics.
-    pub(super) fn record_scores(&self, active: &LoadedModel, scores: &[&Score]) {
-        let mut drift = self.drift.lock();
-        if drift.commitment != Some(active.commitment) {
-            *drift = ModelDrift {
-                commitment: Some(active.commitment),
-                monitor: DriftMonitor::default(),
-            };
-        }
-        for score in scores {
-            drift.monitor.decay_counts();
-            drift.monitor.add(&active.model, score);
-        }
-    }
-
     /// Updates the metric of training records. Of the active model and the approved ones, it shows
     /// the model with the largest share of uncovered records, or else the active model.
     pub(super) fn update_record_metrics(&self, active: RecordCounts) {
@@ -244,22 +266,19 @@ impl Analytics {
     }
 
     /// Updates the metrics of warnings and inputs, and keeps the active model's verdict current.
-    pub(super) fn update_model_metrics(&self, active: Option<(&Arc<LoadedModel>, &RatesVersion)>) {
-        let mut warnings = Vec::new();
-        let mut drift_comparisons = Vec::new();
+    pub(super) fn update_model_metrics(
+        &self,
+        active: Option<(&Arc<LoadedModel>, &RatesVersion)>,
+        health_warnings: Vec<Warning>,
+    ) {
+        self.drift.keep_only(active.map(|(model, _)| &**model));
+        let (mut warnings, drift_comparisons) = self.drift.report();
         if let Some((active, rates_version)) = active {
-            (_, warnings) =
-                self.known_verdict(&EvaluableModel::BuiltIn(active.clone()), rates_version);
-            let drift = self.drift.lock();
-            if drift.commitment == Some(active.commitment) {
-                warnings.extend(drift.monitor.warnings(&active.model));
-                drift_comparisons = [
-                    drift.monitor.compare_known_values(&active.model),
-                    drift.monitor.compare_distributions(&active.model),
-                ]
-                .concat();
-            }
+            warnings.extend(
+                self.known_verdict(&EvaluableModel::BuiltIn(active.clone()), rates_version).1,
+            );
         }
+        warnings.extend(health_warnings);
         warnings.extend(self.approved.lock().values().flat_map(|it| it.warnings.clone()));
         self.exchange.metrics.model.set(&warnings, &drift_comparisons);
     }
@@ -267,6 +286,17 @@ impl Analytics {
 
 fn since_training_job(model: &EvaluableModel) -> EvaluationJob {
     EvaluationJob { models: vec![model.clone()], period: Period::default(), scores: None }
+}
+
+/// Returns the report for a model that is not tested, because that would load too many results.
+pub(super) fn untested_report(model: &EvaluableModel) -> VerdictReport {
+    let name = model.name();
+    let summary = format!(
+        "The node tests the model {name} only on request, because the test needs older results than the active model. \
+         Run `precinto model evaluate {name}`."
+    );
+    let warnings = Vec::from_iter(model.card_evaluation().and_then(Evaluation::weakness_warning));
+    (ModelStanding { verdict: "unknown", summary, auc: None }, warnings)
 }
 
 /// Builds the verdict and its warnings from the latest outcome. The warnings of an outdated verdict

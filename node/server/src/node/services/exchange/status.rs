@@ -19,8 +19,12 @@ use crate::node::{
     services::{
         follower::{Live, Tracker},
         ledger_state::LedgerState,
+        loading::new_part,
     },
 };
+
+/// Maximum time for which the first count waits for the rates.
+const MAX_YIELD: Duration = Duration::from_secs(900);
 
 /// Interval at which the counters and the metrics are updated in the background.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(2);
@@ -48,6 +52,14 @@ impl Status {
 
     async fn update_metrics(self: Arc<Self>) {
         self.exchange.wait_until_caught_up().await;
+        // Scoring has priority after a start. Meanwhile, the counters are listed as loading.
+        let loading = &self.exchange.loading;
+        let waiting = new_part(Counters::NAME);
+        loading.set_part(waiting, Some((0, 0)));
+        loading.yield_to_rates(MAX_YIELD).await;
+        // The loop below reports a failure.
+        self.counters.current().await.ok();
+        loading.set_part(waiting, None);
         let mut known_partners: BTreeSet<MemberId> = BTreeSet::new();
         loop {
             match self.read().await {

@@ -44,6 +44,7 @@ pub(in crate::node) fn each_document<T: Send>(
     needed.sort_unstable_by_key(|index| versions[*index].commitment);
     let read_document = |index: usize| -> Result<Option<T>, NodeError> {
         let Some(entry) = exchange.copy_of(&versions[index])? else { return Ok(None) };
+        exchange.metrics.indexed_documents.inc();
         let document =
             serde_json::from_str(&entry.text).map_err(|error| internal(&error.into()))?;
         Ok(Some(read(index, (&entry, &document))))

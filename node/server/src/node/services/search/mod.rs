@@ -63,8 +63,8 @@ const MAX_CANDIDATES: usize = 500;
 pub(in crate::node) struct Indexes {
     exchange: Arc<Exchange>,
     names: Live<NameIndex>,
-    /// The projections of control results, built at the first request for counters or rates.
-    controls: Arc<follower::Live<Controls>>,
+    /// The projections of control results, built at the first request for a summary.
+    controls: follower::Live<Controls>,
     /// The projection of findings, built at the first request or by [`Indexes::load_for_checks`].
     findings: follower::Live<Alerts>,
     register: LiveRegister,
@@ -73,10 +73,8 @@ pub(in crate::node) struct Indexes {
 
 impl Indexes {
     /// Starts building the name index in the background.
-    pub(in crate::node) fn start(
-        exchange: Arc<Exchange>,
-        controls: Arc<follower::Live<Controls>>,
-    ) -> Arc<Indexes> {
+    pub(in crate::node) fn start(exchange: Arc<Exchange>) -> Arc<Indexes> {
+        let controls = follower::Live::new(exchange.clone());
         let names = Live::new(exchange.clone());
         let findings = follower::Live::new(exchange.clone());
         let indexes = Arc::new(Indexes {
@@ -288,6 +286,8 @@ impl SearchPort for Indexes {
     fn control_summary(&self, scope: SummaryScope) -> PortFuture<'_, ControlSummary> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
+            let first_month = *scope.months.start();
+            self.controls.change(move |it| it.reach_back_to(first_month)).await;
             let (controls, is_current) = self.controls.latest().await?;
             let mut summary =
                 ControlSummary { indexing: !is_current, ..controls.counters.summary(&scope) };

@@ -1,0 +1,64 @@
+//! The risk models that the member uses or has used, on which the test of a new model depends.
+
+use precinto_analytics::{
+    Candidate, ModelDescription, TrainingSet, card::Card, classifier::AnyCard,
+};
+use precinto_client::Client;
+use precinto_protocol::records::ModelStatus;
+
+use super::registry::{self, RegisteredModel};
+use crate::{exit::Failure, output};
+
+/// Maximum number of models whose selections are scored again.
+const MAX_SELECTORS: usize = 3;
+
+/// The active and the retired models, the newest first.
+pub(super) struct UsedModels(Vec<RegisteredModel>);
+
+impl UsedModels {
+    pub(super) async fn fetch(client: &Client) -> anyhow::Result<UsedModels> {
+        let mut models = match registry::fetch_all(client).await {
+            // A `Failure` means that the network has no registry.
+            Err(error) if error.is::<Failure>() => Vec::new(),
+            models => models?,
+        };
+        let statuses = [ModelStatus::Active, ModelStatus::Retired];
+        models.retain(|model| statuses.iter().any(|it| model.status == it.name()));
+        Ok(UsedModels(models))
+    }
+
+    fn with_cards(&self) -> impl Iterator<Item = (&RegisteredModel, &Card)> {
+        self.0.iter().filter_map(|model| match &model.card {
+            AnyCard::Risk(card) => Some((model, &**card)),
+            _ => None,
+        })
+    }
+
+    pub(super) fn cards(&self) -> Vec<Card> {
+        self.with_cards().map(|(_, card)| card.clone()).collect()
+    }
+
+    /// Supplies a training set with the models that selected its test cases.
+    pub(super) async fn supply(
+        &self,
+        client: &Client,
+        set: TrainingSet,
+    ) -> anyhow::Result<TrainingSet> {
+        let names = set.selecting_models();
+        let named = self.with_cards().filter(|(_, card)| names.contains(&card.reference));
+        let mut selectors: Vec<Candidate> = Vec::new();
+        for (model, card) in named.take(MAX_SELECTORS) {
+            // A lost file must not prevent the training that replaces its model.
+            match model.fetch(client, &card.file, true).await {
+                Ok(file) => {
+                    selectors.push(ModelDescription::BuiltIn(Box::new(card.clone())).load(&file)?)
+                }
+                Err(error) => output::notice(format_args!(
+                    "warning: the random controls without a score of {} are not checked: {error:#}",
+                    card.reference
+                )),
+            }
+        }
+        Ok(set.with_selectors(selectors))
+    }
+}
