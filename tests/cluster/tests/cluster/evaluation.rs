@@ -84,14 +84,19 @@ pub(crate) async fn the_node_notices_that_its_active_model_has_stopped_working(n
     train();
     let compared = at_peru(network, "model evaluate risk/2 --against risk/1");
     assert_eq!(
-        (&compared["cases"], &compared["models"][0]["holdout"]),
-        (&json!(150), &json!(true))
+        [
+            &compared["difference"],
+            &compared["warnings"][0]["code"],
+            &compared["models"][1]["verdict"]
+        ],
+        [&Value::Null, &json!("outdated-stand-in"), &json!("not-better-than-random")]
     );
     let activate = "--at pe-sunat --account supervisor model activate risk/2";
     let notices =
         String::from_utf8(run(network, &Vec::from_iter(activate.split(' '))).stderr).unwrap();
     assert!(
-        notices.contains("risk/1: AUC 0.00") && notices.contains("difference in AUC"),
+        notices.contains("risk/2 cannot be compared with risk/1 yet")
+            && !notices.contains("not-better-than-random"),
         "{notices}"
     );
     at_peru(network, "--account supervisor model retire risk/2");

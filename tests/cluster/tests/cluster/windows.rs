@@ -30,8 +30,8 @@ fn draw(purpose: &str, number: u32, limit: u32) -> u32 {
 struct Oracle {
     /// The node's current month.
     month: Month,
-    /// The month, the origin and the outcome of each result, by its number.
-    results: BTreeMap<u32, (Month, &'static str, bool)>,
+    /// The month of each result, by its number.
+    results: BTreeMap<u32, Month>,
 }
 
 impl Oracle {
@@ -40,7 +40,7 @@ impl Oracle {
         let month = Month(self.month.0 - 1 - draw("month", seed, MONTHS));
         let origin = ORIGINS[draw("origin", seed, 4) as usize];
         let found = draw("found", seed, 10) < if origin == "AR" { 7 } else { 1 };
-        self.results.insert(number, (month, origin, found));
+        self.results.insert(number, month);
         let time = format!("{month}-{:02}T12:00:00Z", 1 + draw("day", seed, 28));
         let mut result = json!({
             "reference": format!("R-{number}"), "kind": "control", "controlled": time, "entered": time,
@@ -56,11 +56,9 @@ impl Oracle {
         result
     }
 
-    /// Returns the numbers of all results, of Argentine ones and of their findings, in a window.
-    fn counts(&self, months: u32) -> [usize; 3] {
-        let all = self.results.values().filter(|(month, ..)| month.0 + months >= self.month.0);
-        let argentine = all.clone().filter(|(_, origin, _)| *origin == "AR");
-        [all.count(), argentine.clone().count(), argentine.filter(|(.., found)| *found).count()]
+    /// Returns the number of results in a window.
+    fn count(&self, months: u32) -> usize {
+        self.results.values().filter(|month| month.0 + months >= self.month.0).count()
     }
 }
 
@@ -75,16 +73,12 @@ fn declaration(origin: Option<&str>) -> Value {
     declaration
 }
 
-/// Returns the counts on which a model's score rests, like [`Oracle::counts`], and the score.
-async fn scored(network: &Network, model: &str) -> ([usize; 3], Value) {
+/// Returns the number of results on which a model's score rests, and the score with its reasons.
+async fn scored(network: &Network, model: &str) -> (usize, Value) {
     let path = format!("analytics/score?model={model}&reasons=10&screening=off");
     let mut answer = call(network, (NODE, "officer"), &path, declaration(Some("AR"))).await;
-    let reasons = answer["scores"][0]["reasons"].as_array().unwrap_or_else(|| panic!("{answer}"));
-    let reason =
-        reasons.iter().find(|it| it["feature"].as_str().unwrap().ends_with("origin")).unwrap();
-    let counts = [&answer["results"], &reason["controls"], &reason["findings"]]
-        .map(|it| it.as_u64().unwrap() as usize);
-    (counts, answer["scores"][0]["score"].take())
+    let count = answer["results"].as_u64().unwrap_or_else(|| panic!("{answer}"));
+    (count as usize, answer["scores"][0].take())
 }
 
 async fn documents_read(network: &Network) -> usize {
@@ -109,7 +103,7 @@ async fn a_window_follows_every_change_and_a_start_decrypts_only_its_months() {
     let recent = cli(&network, &format!("{train} --name recent --window {WINDOW}"));
     let facts = |it: &Value| [it["card"]["feature_version"].clone(), it["card"]["window"].clone()];
     assert_eq!([facts(&all), facts(&recent)], [[3.into(), Value::Null], [4.into(), WINDOW.into()]]);
-    assert_eq!(recent["card"]["data"]["sources"][0]["results"], oracle.counts(WINDOW)[0]);
+    assert_eq!(recent["card"]["data"]["sources"][0]["results"], oracle.count(WINDOW));
     let too_early = format!("--at uy-dna {train} --window 1 --until 2001-01-01");
     assert_fails(&network, &words(&too_early), 1, &["no-results", "longer --window"]);
     let score_of_all = scored(&network, "all/1").await;
@@ -119,7 +113,7 @@ async fn a_window_follows_every_change_and_a_start_decrypts_only_its_months() {
     a_vanished_field_is_a_problem(&network).await;
 
     let mut trained_on = oracle.results.clone();
-    trained_on.retain(|_, (month, ..)| month.0 + WINDOW >= oracle.month.0);
+    trained_on.retain(|_, month| month.0 + WINDOW >= oracle.month.0);
     for round in 1..=2 {
         for step in (0..8).map(|it| 1_000 * round + it) {
             let number = draw("number", step, RESULTS);
@@ -137,7 +131,7 @@ async fn a_window_follows_every_change_and_a_start_decrypts_only_its_months() {
             } else {
                 let file = network.root().join("correction.json");
                 fs::write(&file, oracle.write(number, step).to_string()).unwrap();
-                cli(&network, &format!("record correct {TYPE} {}", file.display()));
+                cli(&network, &format!("record file {TYPE} {}", file.display()));
             }
         }
         // The clock first jumps to the month's last day, so that the next month begins with a
@@ -147,7 +141,7 @@ async fn a_window_follows_every_change_and_a_start_decrypts_only_its_months() {
         for (offset_ms, months) in [(-3_600_000, WINDOW + 1), (3_600_000, WINDOW)] {
             network.node(NODE).shift_clock((first_ms as i64 - now_ms as i64 + offset_ms).max(0));
             let has_window = async || {
-                (scored(&network, "recent/1").await.0 == oracle.counts(months)).then_some(())
+                (scored(&network, "recent/1").await.0 == oracle.count(months)).then_some(())
             };
             eventually("the months of the window", PATIENCE, has_window).await;
         }
@@ -156,16 +150,18 @@ async fn a_window_follows_every_change_and_a_start_decrypts_only_its_months() {
         );
         call(&network, (NODE, "officer"), "records/control-result", json!({ "records": records }))
             .await;
-        assert_eq!(scored(&network, "recent/1").await.0, oracle.counts(WINDOW));
-        assert_eq!(scored(&network, "all/1").await.0, oracle.counts(u32::MAX / 2));
+        let followed = [scored(&network, "recent/1").await, scored(&network, "all/1").await];
+        assert_eq!([followed[0].0, followed[1].0], [oracle.count(WINDOW), oracle.results.len()]);
+
+        // A start builds new rates from only the window's results.
+        network.kill(NODE);
+        network.boot(NODE);
+        network.ready(&[NODE]).await;
+        assert_eq!(scored(&network, "recent/1").await, followed[0]);
+        assert_eq!(documents_read(&network).await, oracle.count(WINDOW));
+        assert_eq!(scored(&network, "all/1").await, followed[1]);
     }
 
-    let before = scored(&network, "recent/1").await;
-    network.kill(NODE);
-    network.boot(NODE);
-    network.ready(&[NODE]).await;
-    assert_eq!(scored(&network, "recent/1").await, before, "new rates equal the followed ones");
-    assert_eq!(documents_read(&network).await, oracle.counts(WINDOW)[0]);
     let health =
         get(&network, NODE, &format!("records/model/{}/health", recent["id"].as_str().unwrap()))
             .await;
@@ -185,8 +181,8 @@ async fn a_window_follows_every_change_and_a_start_decrypts_only_its_months() {
             .iter()
             .map(|it| it["count"].as_u64().unwrap())
             .sum();
-        assert_eq!(counted as usize, oracle.counts(months)[0]);
-        assert_eq!(documents_read(&network).await - read_before, oracle.counts(months)[0]);
+        assert_eq!(counted as usize, oracle.count(months));
+        assert_eq!(documents_read(&network).await - read_before, oracle.count(months));
     }
 }
 
@@ -197,7 +193,7 @@ async fn a_client_computes_the_same_score(network: &Network) {
     let cli = |line: String| json(network, &words(&format!("--at uy-dna {line}")));
     cli(format!("model show recent/1 --model-file {}", model.display()));
     let local = cli(format!("score {} --model-file {}", declared.display(), model.display()));
-    assert_eq!(local["score"], scored(network, "recent/1").await.1);
+    assert_eq!(local["score"], scored(network, "recent/1").await.1["score"]);
 
     let monitor = run(network, &words("--at uy-dna model monitor shadow/1")).stdout;
     let monitor = String::from_utf8(monitor).unwrap();
