@@ -39,7 +39,7 @@ struct Run {
     training_bytes: u64,
     /// Seconds from the start of the process to the first score.
     scoring_s: f64,
-    /// The node's peak memory from its start until it is idle.
+    /// The node's peak memory from its start until it is idle, including a list of the models.
     peak_bytes: u64,
     /// The number of results that the rates count.
     counted: u64,
@@ -126,6 +126,8 @@ async fn run(
     network.boot(NODE);
     let counted = probe.scores(&network.client(NODE)).await?;
     let scoring_s = began.elapsed().as_secs_f64();
+    // Listing the models must not load the results of a retired one.
+    lists::seconds(lists::command(network, &["model", "list"], None)).await?;
     process::idle(pid(network)?).await?;
     let peak_bytes = process::peak_bytes(pid(network)?)?;
     let run = Run { training_s, training_bytes, scoring_s, peak_bytes, counted };

@@ -111,6 +111,8 @@ async fn a_window_follows_every_change_and_a_start_decrypts_only_its_months() {
     assert_eq!(scored(&network, "all/1").await, score_of_all);
     a_client_computes_the_same_score(&network).await;
     a_vanished_field_is_a_problem(&network).await;
+    an_imported_model_gets_the_window_of_its_table(&network).await;
+    an_earlier_schema_takes_only_a_card_without_a_window(&network);
 
     let mut trained_on = oracle.results.clone();
     trained_on.retain(|_, month| month.0 + WINDOW >= oracle.month.0);
@@ -213,4 +215,41 @@ async fn a_vanished_field_is_a_problem(network: &Network) {
             "{problems}"
         );
     }
+}
+
+async fn an_imported_model_gets_the_window_of_its_table(network: &Network) {
+    let [table, model] = ["table", "model.json"].map(|it| network.root().join(it));
+    let mut foreign: Value = serde_json::from_slice(&fs::read(&model).unwrap()).unwrap();
+    foreign["learner"]["attributes"] = json!({"precinto_feature_version": "4"});
+    foreign.as_object_mut().unwrap().remove("holdout");
+    fs::write(&model, foreign.to_string()).unwrap();
+    let [table, model] = [table.display(), model.display()];
+    let declared = network.root().join("declaration.json");
+    let score = format!("--at uy-dna score {} --model-file {model}", declared.display());
+    assert_fails(network, &words(&score), 1, &["states no window"]);
+
+    json(network, &words(&format!("--at uy-dna model table {table} --window {WINDOW}")));
+    let import =
+        format!("--at uy-dna --account analyst model import {model} --table {table} --name own");
+    assert_fails(
+        network,
+        &words(&format!("{import} --window all")),
+        1,
+        &["written with --window 3"],
+    );
+    assert_eq!(json(network, &words(&import))["card"]["window"], WINDOW);
+    assert_eq!(scored(network, "own/1").await.0, scored(network, "recent/1").await.0);
+}
+
+fn an_earlier_schema_takes_only_a_card_without_a_window(network: &Network) {
+    let schema = concat!(env!("CARGO_MANIFEST_DIR"), "/../../schemas/records/model/6.json");
+    let publish = format!(
+        "--at uy-dna --account supervisor table publish {schema} --name schema-model --kind schema --label 6 \
+         --from 2020-01-01 --common"
+    );
+    json(network, &words(&publish));
+    let train = "--at uy-dna --account analyst model train --trees 1 --name pinned";
+    let card = json(network, &words(train))["card"].take();
+    assert_eq!((&card["reference"], &card["thresholds"]), (&json!("pinned/1"), &Value::Null));
+    assert_fails(network, &words(&format!("{train} --window 3")), 1, &["publish model/7"]);
 }
