@@ -74,6 +74,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await analyst.getByLabel("Trees").fill(trees);
     await analyst.getByLabel("Depth").fill(depth);
     await analyst.getByLabel("Learning rate").fill("0.3");
+    await analyst.getByLabel("Window").selectOption("60");
     await analyst.getByLabel("Do not wait").check();
     await inspect(analyst, "analytics-train");
     await press(analyst, "Start training");
@@ -115,14 +116,13 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     );
     await analyst.getByRole("link", { name: "Compare it with another model" }).click();
     await analyst.getByLabel("Compared with").selectOption(`${family}-old/1`);
-    await see(analyst, "The node tested both models on the same own controls");
-    await see(analyst, `${name} was trained on these cases`);
-    // The samples have a model in use, and too few random controls with a finding.
+    // The samples have a model in use, and too few random controls with a finding for the holdout model to win.
+    await see(analyst, "Its holdout model cannot stand in");
+    await see(analyst.getByRole("row", { name: "Window" }), "60 months");
     const query = new URLSearchParams({ model: name, against: `${family}-old/1` });
-    const { needed, left_out } = await (await analyst.request.get(`/v1/analytics/evaluation?${query}`)).json();
+    const { needed } = await (await analyst.request.get(`/v1/analytics/evaluation?${query}`)).json();
     await see(analyst, `The node cannot compare ${name} with ${family}-old/1.`);
     await see(analyst, `about ${needed.random_controls.toLocaleString("en")} more random controls`);
-    await see(analyst, `This rule left out ${left_out} controls.`);
     assert.equal(await analyst.getByRole("cell", { name: /^(AUC|Verdict|Found in)/ }).count(), 0);
     await inspect(analyst, "analytics-abstain");
 
@@ -160,12 +160,14 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await see(page, "In the top 5%, this model finds");
     const sections = await page.getByRole("heading", { level: 2 }).allTextContents();
     await see(page.getByRole("region", { name: "Since training" }), `too few cases to tell whether model ${name}`);
-    assert.deepEqual(sections.slice(0, 4), [
+    assert.deepEqual(sections.slice(0, 5), [
       "Since training",
       "On random controls",
       "On all own controls",
+      "Thresholds",
       "Calibration",
     ]);
+    await see(page.getByRole("region", { name: "Thresholds" }), `${model.card.thresholds.cases} cases`);
     const { random, segments, cases, findings } = model.card.evaluation;
     await see(page, `The test period has ${random.cases} random controls, ${random.findings} with a finding.`);
     const origins = page.getByRole("region", { name: "Results by origin" });
@@ -199,6 +201,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await page.getByRole("link", { name: "Analytics" }).click();
     await see(page, `The active model is ${name}.`);
     await see(page.getByRole("row", { name }), "Too few cases");
+    await see(page.getByRole("row", { name }), "selected by a model");
   });
 
   await step("the active model is tested on a chosen period", async () => {

@@ -169,7 +169,7 @@ impl Assignment {
         Ok(review(
             &self.member,
             (&self.results, self.first_month, &self.references),
-            candidates.split_at(self.tested_count),
+            (&candidates[..self.tested_count], &candidates),
             (self.period, self.today),
         ))
     }

@@ -117,13 +117,11 @@ impl TrainingSet {
         let lookup = LookupBaseline::new(earlier, &cases);
         let mut test =
             Test { member: &self.member, references: &self.references, from, cases, lookup };
-        test.check_draws(self.selectors.iter(), self.inputs.iter().map(Input::history_entry));
+        test.check_draws(&self.selectors, self.inputs.iter().map(Input::history_entry));
         let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
         let predictions = test.predict_cases(&models, self.inputs.iter().map(Input::history_entry));
         model.profile = test.profile(&predictions[0]);
-        let scored =
-            test.cases.iter().zip(&predictions[0]).filter(|(case, _)| case.is_representative());
-        let thresholds = Thresholds::new(&Vec::from_iter(scored.map(|(_, it)| it.scores[OVERALL])));
+        let thresholds = self.thresholds(model, &test.cases);
         let Some(holdout) = holdout else { return Ok((None, thresholds)) };
 
         let own_inputs: Vec<Input> = self.inputs.iter().filter(is_own).cloned().collect();
@@ -223,11 +221,11 @@ impl Test<'_> {
     /// include the models that selected the cases.
     pub(crate) fn check_draws<'r>(
         &mut self,
-        models: impl Iterator<Item = &'r Candidate> + Clone,
+        models: &[Candidate],
         results: impl Iterator<Item = (Fingerprint, &'r PackedResult)> + Clone,
     ) {
         let recompute = |name: &str| {
-            let model = models.clone().find(|it| it.name() == name)?.model()?;
+            let model = models.iter().find(|it| it.name() == name)?.model()?;
             let predictions = self.predict_cases(&[model], results.clone()).pop()?;
             Some(predictions.iter().map(|it| it.scores[OVERALL]).collect())
         };
@@ -362,7 +360,7 @@ impl<'a> Case<'a> {
     }
 
     /// Whether the case is a random control, or a declaration of a synthetic sample.
-    fn is_representative(&self) -> bool {
+    pub(crate) fn is_representative(&self) -> bool {
         self.result.is_none() || self.is_random()
     }
 

@@ -91,8 +91,8 @@ impl fmt::Display for Needed {
         write!(
             f,
             "A comparison needs {FEW_TEST_FINDINGS} findings among random controls and the controls of days without a \
-             model in use, and lacks {}. At a hit rate of {:.1} %, that takes about {} more random controls.",
-            self.findings,
+             model in use, and has {}. At a hit rate of {:.1} %, that takes about {} more random controls.",
+            FEW_TEST_FINDINGS.saturating_sub(self.findings),
             100.0 * self.hit_rate.0,
             self.random_controls
         )

@@ -113,7 +113,7 @@ pub struct ReviewedModel {
     pub threats: BTreeMap<Threat, ThreatEvaluation>,
     /// The random controls.
     pub random: Controls,
-    /// All other controls, including those that are not test cases.
+    /// The controls that were not drawn at random, including those that are not test cases.
     pub selected: Controls,
 }
 
@@ -174,8 +174,8 @@ fn case_summaries<'a>(
     (summaries, presence)
 }
 
-/// Tests `candidates` on the controls of `member`. `selectors` are other models that have selected
-/// controls. `results` must include every result from `first_month` on that the member may use,
+/// Tests `candidates` on the controls of `member`. `selectors` are the models that may have
+/// selected controls, including any candidates. `results` must include every result from `first_month` on that the member may use,
 /// already processed by [`backdate_imported`](crate::backdate_imported).
 pub fn review(
     member: &str,
@@ -203,21 +203,19 @@ pub fn review(
         outcome = test(false);
         outcome.warnings.push(objection);
     }
-    // Without a winner, the supervisor must still learn that the older model has failed. Its own
-    // verdict rests on more controls than the two models have in common.
-    if let [first, second] = candidates
-        && outcome.difference.is_none()
-        && period == Period::default()
-        && first.first_day_after_training() != second.first_day_after_training()
-    {
-        let index =
-            usize::from(second.first_day_after_training() < first.first_day_after_training());
-        let first_month = candidates[index].window().first_month(today);
-        let results =
-            Vec::from_iter(results.iter().filter(|it| it.month() >= first_month).cloned());
-        let older = (&candidates[index..=index], selectors);
-        let mut alone = review(member, (&results, first_month, references), older, (period, today));
-        outcome.models[index].judgement = alone.models.remove(0).judgement;
+    // A model has one verdict, whatever it is compared with. That verdict rests on all controls
+    // since the model's own training, and never on a stand-in.
+    if candidates.len() > 1 && period == Period::default() {
+        for (candidate, reviewed) in candidates.iter().zip(&mut outcome.models) {
+            let first_month = candidate.window().first_month(today);
+            let has_cases =
+                results.iter().any(|it| it.day() >= candidate.first_day_after_training());
+            let needed = results.iter().filter(|it| has_cases && it.month() >= first_month);
+            let results = (&Vec::from_iter(needed.cloned())[..], first_month, references);
+            let alone = (std::slice::from_ref(candidate), selectors);
+            reviewed.judgement =
+                review(member, results, alone, (period, today)).models.remove(0).judgement;
+        }
     }
     outcome
 }
@@ -256,7 +254,7 @@ fn test_models(
     let lookup = LookupBaseline::new(earlier, &cases);
     let mut test = Test { member, references, from, cases, lookup };
     let numbered_results = (0..).map(Fingerprint).zip(results);
-    test.check_draws(candidates.iter().chain(selectors), numbered_results.clone());
+    test.check_draws(selectors, numbered_results.clone());
     let mut predictions = test.predict_cases(&models, numbered_results);
     let is_stand_in =
         |index: usize| candidates[index].model().is_some_and(|it| !std::ptr::eq(it, models[index]));
@@ -290,8 +288,8 @@ fn test_models(
     warnings.extend((omitted > 0).then(|| Warning::new("shortened-test", shortened_message)));
     apply_external_scores(&mut test, &mut predictions, candidates);
     let by_kind = |predictions: &Vec<Prediction>| {
-        let scored: Vec<_> =
-            test.cases.iter().zip(predictions.iter().map(|it| it.scores[OVERALL])).collect();
+        let scored = test.cases.iter().zip(predictions.iter().map(|it| it.scores[OVERALL]));
+        let scored = Vec::from_iter(scored.filter(|(case, _)| !case.fairness.is_among_the_rest));
         [true, false]
             .map(|random| Controls::new(scored.iter().filter(|it| it.0.is_random() == random)))
     };

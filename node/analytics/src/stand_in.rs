@@ -1,8 +1,8 @@
 //! The rules for a *stand-in*: a holdout model that is tested in place of its model.
 //!
 //! A stand-in lacks the newest controls. A team retrains because fraud has changed in exactly those
-//! controls, so a stand-in can fail where its model succeeds. It may therefore speak for its model,
-//! but seldom against it.
+//! controls, so a stand-in can fail where its model succeeds. It may therefore speak for a retrained
+//! model, but never against it.
 
 use crate::{
     Candidate, Judgement, Review, Verdict,
@@ -22,9 +22,6 @@ pub(crate) fn objection(review: &Review, candidates: &[Candidate]) -> Option<War
     let [retrained, other] = [newer, 1 - newer].map(|index| &candidates[index]);
     let (_, test_start) = retrained.holdout().filter(|_| review.models[newer].holdout)?;
     let has_equal_data = retrained.first_day_after_training() == other.first_day_after_training();
-    // If the other model still works, fraud has not changed much since the stand-in's training.
-    let is_representative = *test_start > other.first_day_after_training()
-        && review.models[1 - newer].judgement.verdict == Verdict::Works;
     let wins = review.difference.as_ref().is_some_and(|it| match newer {
         0 => it.auc.low.0 > 0.0,
         _ => it.auc.high.0 < 0.0,
@@ -36,8 +33,7 @@ pub(crate) fn objection(review: &Review, candidates: &[Candidate]) -> Option<War
         other.title(),
         retrained.first_day_after_training()
     );
-    (!has_equal_data && !is_representative && !wins)
-        .then(|| Warning::new(OUTDATED_STAND_IN, message))
+    (!has_equal_data && !wins).then(|| Warning::new(OUTDATED_STAND_IN, message))
 }
 
 impl Judgement {

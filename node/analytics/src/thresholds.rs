@@ -1,24 +1,59 @@
 //! The scores that select a share of all declarations, with which a team sets its capacity.
 
+use std::collections::HashMap;
+
 use crate::{
+    Fingerprint, History, Model, TrainingSet,
     card::{Estimate, Figure, Threshold, Thresholds},
+    evaluation::Case,
     metrics::BUDGET_PERCENTS,
 };
 
 /// A threshold is given only if at least this many cases are expected above it.
 const MIN_SELECTED_CASES: usize = 10;
 
-/// Only this many of the newest cases count, because scores drift.
+/// Only this many of the newest cases count, because trade changes.
 const MAX_CASES: usize = 10_000;
 
 /// A [`Figure`] is a multiple of one over this number.
 const FIGURE_STEPS: f64 = 10_000.0;
 
+impl TrainingSet {
+    /// Computes a model's thresholds from the representative ones among the `cases` of its test.
+    ///
+    /// Each case is scored as if it arrived today: with the rates of all results except its own.
+    /// The rates of the case's own day would give other scores after fraud has moved.
+    pub(crate) fn thresholds(&self, model: &Model, cases: &[Case<'_>]) -> Thresholds {
+        let newest =
+            Vec::from_iter(cases.iter().rev().filter(|it| it.is_representative()).take(MAX_CASES));
+        if newest.len() < Thresholds::needed_cases(BUDGET_PERCENTS[BUDGET_PERCENTS.len() - 1]) {
+            return Thresholds { cases: newest.len() as u64, budgets: Vec::new() };
+        }
+        let seeds = newest.iter().filter_map(|it| Some((it.result?.seed, None)));
+        let mut own_results = HashMap::<u64, Option<_>>::from_iter(seeds);
+        let mut history = History::new(self.references.clone());
+        // Add the cases in the order of their seeds, which does not depend on the ids of records.
+        let mut all = Vec::from_iter(self.cases.iter().map(|(_, case)| (case.unpack().seed, case)));
+        all.sort_by_key(|(seed, _)| *seed);
+        for (record, (seed, case)) in (0..).map(Fingerprint).zip(all) {
+            history.insert(record, case.clone());
+            own_results.entry(seed).and_modify(|it| *it = Some((record, case)));
+        }
+        let score = |case: &&Case<'_>| {
+            let own = case.result.and_then(|it| own_results[&it.seed]);
+            own.inspect(|(record, _)| history.remove(*record));
+            let score =
+                history.scorer(model, &self.member).score(model, &case.consignment, 0).score;
+            own.inspect(|(record, result)| history.insert(*record, (*result).clone()));
+            score
+        };
+        Thresholds::new(&Vec::from_iter(newest.iter().map(score)))
+    }
+}
+
 impl Thresholds {
-    /// Computes the thresholds from the scores of cases that represent all declarations, oldest
-    /// first.
-    pub(crate) fn new(scores: &[f64]) -> Thresholds {
-        let scores = &scores[scores.len().saturating_sub(MAX_CASES)..];
+    /// Computes the thresholds from the scores of cases that represent all declarations.
+    fn new(scores: &[f64]) -> Thresholds {
         let cases = scores.len();
         // Round down as the card will, so that each share is that of the printed threshold.
         let mut steps = Vec::from_iter(scores.iter().map(|it| (it * FIGURE_STEPS) as u32));

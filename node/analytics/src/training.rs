@@ -117,7 +117,7 @@ pub struct TrainingSet {
     /// The results, sorted by owner and id.
     pub(crate) inputs: Vec<Input>,
     /// One case for each consignment, with the index of its first control in `inputs`.
-    cases: Vec<(usize, PackedResult)>,
+    pub(crate) cases: Vec<(usize, PackedResult)>,
     /// The cases to train on: all cases, or a sample if their rows exceed `max_rows`.
     pub(crate) sample: Vec<SampledCase>,
     pub(crate) max_rows: usize,

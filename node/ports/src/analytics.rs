@@ -230,7 +230,7 @@ pub struct ModelHealth {
     pub new_members: Vec<String>,
     /// Warnings: `not-better-than-random`, `worse-than-card`, `scores-not-recorded`,
     /// `not-evaluated`, `random-among-the-rest`, `uncovered-data`, `expired-data`, `new-members`,
-    /// `thin-window`.
+    /// `thin-window`, `vanished-fields`.
     pub warnings: Vec<ModelWarning>,
     /// Whether the model still works.
     #[schema(required = false)]

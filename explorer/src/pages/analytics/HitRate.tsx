@@ -15,7 +15,8 @@ import { Empty, Loaded, Note } from "../../ui/feedback";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import css from "./analytics.module.css";
-import { useMetricFormat } from "./card";
+import { MODELS_QUERY, useMetricFormat } from "./card";
+import { HealthWarnings } from "./Warnings";
 
 /**
  * The counts of the controls that one model selected in one month. A row without `model` counts the random controls.
@@ -42,6 +43,7 @@ export default function HitRate(): ReactElement {
     queryFn: () => loadSummary({ member, months }),
     refetchInterval: ({ state }) => (state.data?.indexing ? INDEXING_POLL_MS : false),
   });
+  const models = useQuery(MODELS_QUERY).data;
   return (
     <Loaded query={query}>
       {(summary) => {
@@ -50,13 +52,16 @@ export default function HitRate(): ReactElement {
         const rates = hit_rates.toReversed();
         const usedModels = rates.flatMap((it) => (it.controls > 0 && it.model) || []);
         const requestedModel = usedModels.find((it) => it === model);
+        const shownModel = requestedModel ?? usedModels[0];
+        const registered = models?.find((it) => it.card.reference === shownModel);
         return (
           <>
+            {registered && <HealthWarnings model={registered} />}
             {indexing && <Note tone="suspended">{chartText("counting")}</Note>}
             <RecentMonths summary={summary} />
             {!indexing && model && !requestedModel && <Note>{t("modelUnused", { name: model })}</Note>}
             {!indexing && rates.length === 0 && <Empty>{t("noHitRates")}</Empty>}
-            {rates.length > 0 && <MonthlyChart rates={rates} model={requestedModel ?? usedModels[0]} />}
+            {rates.length > 0 && <MonthlyChart rates={rates} model={shownModel} />}
           </>
         );
       }}

@@ -135,7 +135,7 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
               {card?.external && <ExternalSections external={card.external} />}
               {riskCard?.evaluation && (
                 <>
-                  <p className={css.result}>{t("cardFollows")}</p>
+                  <p className={css.result}>{t(isInconclusive(riskCard) ? "cardInconclusive" : "cardFollows")}</p>
                   <Performance evaluation={riskCard.evaluation} card={riskCard} />
                 </>
               )}

@@ -157,6 +157,10 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
             text: ({ card }) => format.number(card.data.sources.reduce((sum, it) => sum + it.results, 0)),
           },
           {
+            title: t("window"),
+            text: ({ card }) => (card.window ? t("windowMonths", { count: card.window }) : "–"),
+          },
+          {
             title: t("administrations"),
             numeric: true,
             text: ({ card }) => new Set(card.data.sources.map((it) => it.member)).size,

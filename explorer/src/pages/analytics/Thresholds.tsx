@@ -7,8 +7,8 @@ import css from "./analytics.module.css";
 import { type RiskCard, useMetricFormat } from "./card";
 import { Interval } from "./parts";
 
-/** The number of shares for which a card can have a threshold. */
-const BUDGET_COUNT = 4;
+/** The shares for which a card can have a threshold, in percent. */
+const PERCENTS = [1, 2, 5, 10];
 /** A threshold is shown with all its digits, because a rounded one selects other declarations. */
 const SCORE_FORMAT = { minimumFractionDigits: 4, maximumFractionDigits: 4 };
 
@@ -16,10 +16,12 @@ export function Thresholds({ cases, budgets }: NonNullable<RiskCard["thresholds"
   const t = useText("analytics");
   const format = useFormat();
   const { percent } = useMetricFormat();
+  const missing = PERCENTS.filter((it) => budgets.every((budget) => budget.percent !== it));
+  const shares = format.list(missing.map((it) => percent(it / 100)));
   return (
     <Section title={t("thresholds")}>
       <p>
-        {t("thresholdCases", { cases })} {budgets.length < BUDGET_COUNT && t("thresholdsMissing")}
+        {t("thresholdCases", { cases })} {missing.length > 0 && t("thresholdsMissing", { shares })}
       </p>
       {budgets.length > 0 && (
         <div className={css.narrow}>

@@ -5,7 +5,8 @@
 
 use precinto_analytics::{
     Assignment, Consignment, History, Input, Model, ModelDescription, OUTDATED_STAND_IN,
-    Parameters, Period, PublishedTables, Review, Verdict, card::Card,
+    Parameters, Period, PublishedTables, Review, Verdict,
+    card::{Card, Threshold},
 };
 use precinto_protocol::aeo::Date;
 use serde_json::{Value, json};
@@ -218,6 +219,15 @@ fn an_outdated_stand_in_decides_nothing_against_a_retrained_model() {
     assert_eq!(codes(new.card.warnings.clone()), [OUTDATED_STAND_IN]);
     assert!(new.card.evaluation.as_ref().unwrap().model_selected > 200);
 
+    let declarations = Vec::from_iter((0..4_000).map(|_| administration.declare()));
+    let scores = administration.score(&new.model, &declarations);
+    let budgets = &new.card.thresholds.as_ref().unwrap().budgets;
+    assert_eq!(Vec::from_iter(budgets.iter().map(|it| it.percent)), [5, 10]);
+    for Threshold { score, share, .. } in budgets {
+        let selected = scores.iter().filter(|it| **it >= score.0).count() as f64 / 4_000.0;
+        assert!((share.low.0..share.high.0).contains(&selected), "{selected} {share:?}");
+    }
+
     for review in [administration.compare([&new, &old]), administration.compare([&old, &new])] {
         assert_eq!((review.difference, review.needed.unwrap().findings), (None, 30));
         assert_eq!(codes(review.warnings), [OUTDATED_STAND_IN]);
@@ -253,6 +263,13 @@ fn a_card_has_no_figures_at_the_border_from_a_draw_among_the_rest() {
     assert!(random.left_out > 300 && random.cases == 0, "{random:?}");
     assert_eq!((evaluation.fair_metrics(), thresholds.unwrap().budgets), (None, vec![]));
     assert_eq!(codes(warnings), ["random-among-the-rest"]);
+    // The verdict on an older model also needs the scores of the model in use.
+    let unused = Trained {
+        card: Card { reference: "unused/1".into(), ..old.card.clone() },
+        file: old.file.clone(),
+        model: Model::read(&old.file).unwrap(),
+    };
+    assert_eq!(administration.compare([&unused, &old]).models[0].judgement.recent.cases, 0);
 }
 
 /// The outcome of one seed.
@@ -260,11 +277,14 @@ fn a_card_has_no_figures_at_the_border_from_a_draw_among_the_rest() {
 struct Outcome {
     /// Whether one of the compared models was clearly worse than the other.
     has_worse_model: bool,
-    /// Whether any comparison called such a model better, or a card wrongly called a model useless.
-    is_wrong: bool,
+    /// A comparison that called such a model better, or a card that wrongly called a model useless.
+    wrong_advice: Option<String>,
     /// Whether a comparison called the retrained model better.
     is_recognized: bool,
     abstains_at_the_end: bool,
+    /// The share of new declarations that the retrained model's threshold for 5 % selects, divided
+    /// by the share on its card; `None` without a threshold.
+    threshold_ratio: Option<f64>,
 }
 
 /// Retrains after 100 days of use, also without the origins. Compares both new models with the one
@@ -275,7 +295,14 @@ fn run(scenario: Scenario, seed: u64) -> Outcome {
     administration.work(&old, 100);
     let new = ["risk/2", "blind/1"].map(|name| administration.train(name, Some(&old)));
     let [old_auc, new_aucs @ ..] = administration.true_aucs([&old, &new[0], &new[1]]);
-    let mut outcome = Outcome::default();
+    let declarations = Vec::from_iter((0..4_000).map(|_| administration.declare()));
+    let scores = administration.score(&new[0].model, &declarations);
+    let threshold =
+        new[0].card.thresholds.iter().flat_map(|it| &it.budgets).find(|it| it.percent == 5);
+    let threshold_ratio = threshold.map(|Threshold { score, share, .. }| {
+        scores.iter().filter(|it| **it >= score.0).count() as f64 / 4_000.0 / share.value.0
+    });
+    let mut outcome = Outcome { threshold_ratio, ..Outcome::default() };
     for days in [0, 30, 30, 30] {
         administration.work(&old, days);
         for (model, auc) in new.iter().zip(new_aucs) {
@@ -283,8 +310,16 @@ fn run(scenario: Scenario, seed: u64) -> Outcome {
             let is_called_useless =
                 model.card.warnings.iter().any(|it| it.code == "not-better-than-random");
             outcome.has_worse_model |= (auc - old_auc).abs() >= CLEAR_DIFFERENCE;
-            outcome.is_wrong |= advice(&review) * (auc - old_auc) <= -CLEAR_DIFFERENCE
-                || is_called_useless && auc > 0.6;
+            if advice(&review) * (auc - old_auc) <= -CLEAR_DIFFERENCE
+                || is_called_useless && auc > 0.6
+            {
+                let name = &model.card.reference;
+                let said = review.difference.as_ref().map(|it| it.auc.to_string());
+                outcome.wrong_advice = Some(format!(
+                    "seed {seed}: {name} has {auc:.2} against {old_auc:.2}; said {said:?} on {} findings",
+                    review.findings
+                ));
+            }
             if model.card.reference == "risk/2" {
                 outcome.is_recognized |= advice(&review) > 0.0;
                 outcome.abstains_at_the_end = review.difference.is_none();
@@ -313,14 +348,20 @@ fn the_advice_is_right_in_every_scenario() {
             Vec::from_iter(halves.into_iter().flat_map(|it| it.join().unwrap()))
         });
         let count = |flag: fn(&Outcome) -> bool| outcomes.iter().filter(|it| flag(it)).count();
-        let wrong = count(|it| it.is_wrong);
+        let wrong = count(|it| it.wrong_advice.is_some());
         let recognized = count(|it| it.is_recognized);
+        let mut ratios = Vec::from_iter(outcomes.iter().filter_map(|it| it.threshold_ratio));
+        ratios.sort_by(f64::total_cmp);
         println!(
             "{scenario:?}: of 20 seeds, {} have a clearly worse model, {wrong} get wrong advice, {recognized} \
-             prefer the retrained model, and {} abstain at the end",
+             prefer the retrained model, and {} abstain at the end. The real share of a threshold is \
+             {:.2?} to {:.2?} times the card's.",
             count(|it| it.has_worse_model),
             count(|it| it.abstains_at_the_end),
+            ratios.first(),
+            ratios.last(),
         );
+        outcomes.iter().flat_map(|it| &it.wrong_advice).for_each(|it| println!("  {it}"));
         if wrong > 1 || scenario.does_fraud_move && scenario.is_draw_first && recognized < 16 {
             failures.push(*scenario);
         }

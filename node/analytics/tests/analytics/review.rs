@@ -271,14 +271,19 @@ fn two_models_are_compared_on_cases_that_neither_has_seen() {
         (None, vec!["outdated-stand-in".into()])
     );
 
-    // A stand-in decides against its model if the other model still works, or has the same data.
+    // A stand-in decides against its model only if the other model has the same data.
     let steady = [first.clone(), year(0, 1, heavy)].concat();
     let misled = trained("risk/4", &[year(0, 0, light), year(0, 1, light)].concat());
-    for (other, stand_ins) in [(&old, [true, false]), (&trained("risk/5", &steady), [true, true])] {
-        let compared = review(&steady, &[&misled, other], Period::default());
-        assert_eq!(Vec::from_iter(compared.models.iter().map(|it| it.holdout)), stand_ins);
-        assert!(compared.difference.unwrap().auc.high.0 < 0.0);
-    }
+    let compared = review(&steady, &[&misled, &trained("risk/5", &steady)], Period::default());
+    assert!(compared.difference.unwrap().auc.high.0 < 0.0);
+    assert!(
+        compared.models.iter().all(|it| it.holdout && it.judgement.verdict == Verdict::TooFewCases)
+    );
+    let compared = review(&steady, &[&misled, &old], Period::default());
+    assert_eq!(
+        (&compared.difference, compared.models[1].judgement.verdict),
+        (&None, Verdict::Works)
+    );
 
     let [from, until] = ["2025-01-01", "2026-02-28"].map(Date::parse);
     let period = review(&[all, year(0, 2, light)].concat(), &[&old], Period { from, until });

@@ -117,11 +117,13 @@ pub(super) fn describe_thresholds(thresholds: &Thresholds) -> String {
     let missing = missing.join(", ");
     match (thresholds.budgets.is_empty(), missing.is_empty()) {
         (true, _) => format!(
-            "The scores that select a share of the declarations are unknown. There are only {cases}, such as random controls: {missing}."
+            "The scores that select a share of the declarations are unknown. There are {cases}, such as random controls, but {missing}."
         ),
-        (_, true) => format!("Scores that select a share of the declarations, from {cases}:"),
+        (_, true) => format!(
+            "Scores that selected a share of the declarations on the day of training, from {cases}:"
+        ),
         _ => format!(
-            "Scores that select a share of the declarations, from {cases} (too few for the other shares: {missing}):"
+            "Scores that selected a share of the declarations on the day of training, from {cases} (too few for the other shares: {missing}):"
         ),
     }
 }
@@ -183,7 +185,7 @@ pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> 
     Some(match metrics.as_ref().and_then(|it| Some((it.auc, it.at_percent(BUDGET_PERCENT)?))) {
         None if *left_out > 0 => format!(
             "The accuracy at the border is unknown. {left_out} random controls seem to be drawn only from the declarations \
-             that a model left, and {cases} others are too few."
+             that a model left."
         ),
         None => format!(
             "The accuracy at the border is unknown. There are too few random controls: {test_description}."

@@ -277,7 +277,10 @@ pub(super) async fn training_set(
             DataError::NoResults(_) => "no-results",
             DataError::OneClass(_) => "one-class",
         };
-        Failure::failed(code, error.to_string(), hint).into()
+        let scope = window
+            .months()
+            .map_or_else(String::new, |it| format!("in the window of {it} months, "));
+        Failure::failed(code, format!("{scope}{error}"), hint).into()
     })
 }
 

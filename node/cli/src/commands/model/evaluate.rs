@@ -122,8 +122,7 @@ pub(super) fn describe_cases(review: &Review) -> String {
     match left_out {
         0 => tested,
         _ => format!(
-            "{tested} Left out: {left_out} controls that were not drawn among all declarations while a model was in use, \
-             because no model can rank its own selections."
+            "{tested} Left out: {left_out} controls that were not drawn among all declarations while a model was in use."
         ),
     }
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use precinto_analytics::{
     Candidate, Consignment, DriftMonitor, FEATURE_VERSION, Feature, History, Input, Model, Period,
-    Window,
+    VANISHED_FIELDS, Window,
     card::{Card, Warning},
     classifier::AnyCard,
     review,
@@ -122,11 +122,11 @@ impl ScoreArgs {
             let days = consignments.iter().map(|it| it.day());
             let period = Period { from: days.clone().min(), until: days.max() };
             let results: Vec<_> = inputs.iter().map(|it| it.result.clone()).collect();
-            let model = Candidate::BuiltIn(Box::new(model), card.map(Box::new));
+            let models = [Candidate::BuiltIn(Box::new(model), card.map(Box::new))];
             let review = review(
                 &member,
                 (&results, first_month, &tables_and_aliases),
-                (&[model], &[]),
+                (&models, &models),
                 (period, today),
             );
             notices = evaluate::summary(&review);
@@ -151,7 +151,11 @@ impl ScoreArgs {
             .into_iter()
             .map(to_client_warning)
             .collect::<Result<Vec<ModelWarning>, _>>()?;
-        warnings.extend(health.iter().flat_map(|it| it.warnings.clone()));
+        // These warnings concern today's window and the declarations that the node has scored.
+        let applies = |it: &ModelWarning| {
+            it.code != VANISHED_FIELDS && !(self.backtest && it.code == "thin-window")
+        };
+        warnings.extend(health.iter().flat_map(|it| it.warnings.clone()).filter(applies));
         Ok(ScoreResults {
             outcomes,
             warnings,
@@ -178,7 +182,8 @@ impl ScoreArgs {
             })?;
             if model.is_version_assumed() && model.feature_version() > 1 {
                 output::notice(format_args!(
-                    "The model file has no attribute precinto_feature_version, so the scores use feature version {}.",
+                    "The model file has no attribute precinto_feature_version, so the scores use feature version {}, \
+                     and the results of all months.",
                     model.feature_version()
                 ));
             }

@@ -7,6 +7,7 @@ use std::{
 
 use parking_lot::Mutex;
 use precinto_analytics::{Comparison, DriftMonitor, Score, VANISHED_FIELDS, card::Warning};
+use precinto_protocol::records::RecordId;
 
 use super::models::LoadedModel;
 
@@ -59,8 +60,12 @@ impl Drift {
         (monitor.warnings(model), comparisons.concat())
     }
 
-    /// Describes the fields that have vanished from the declarations, if there are any.
-    pub(super) fn vanished_fields(&self) -> Option<String> {
-        self.report().0.into_iter().find(|it| it.code == VANISHED_FIELDS).map(|it| it.message)
+    /// Returns the warning about vanished fields, with the id of the model that relies on them.
+    pub(super) fn vanished_fields(&self) -> Option<(RecordId, Warning)> {
+        let statistics = self.0.lock();
+        let Statistics { model, monitor, .. } = statistics.as_ref()?;
+        let warning =
+            monitor.warnings(&model.model).into_iter().find(|it| it.code == VANISHED_FIELDS);
+        Some((model.record.id, warning?))
     }
 }

@@ -236,7 +236,7 @@ impl Analytics {
         self.exchange.check_caught_up().await?;
         let model = self.models.load_evaluable(id, &id.to_string()).await?;
         let window = Window::from(model.card().and_then(|it| it.window));
-        let (health, rates) = if let EvaluableModel::External(external) = &model {
+        let (mut health, rates) = if let EvaluableModel::External(external) = &model {
             (self.external_health(external.clone()).await?, self.rates_for_health(window).await?)
         } else {
             let lineage = self.wait_for_loading(self.lineages.load(id)).await?;
@@ -245,6 +245,7 @@ impl Analytics {
         };
         let rates_version = (rates.window >= window).then(|| RatesVersion::of(&rates));
         drop(rates);
+        health.warnings.extend(self.drift.vanished_fields().filter(|it| it.0 == id).map(|it| it.1));
         let report = match rates_version {
             Some(version) => self.verdict(&model, &version).await,
             None => untested_report(&model),
@@ -427,7 +428,7 @@ impl AnalyticsPort for Analytics {
     }
 
     fn vanished_fields(&self) -> Option<String> {
-        self.drift.vanished_fields()
+        self.drift.vanished_fields().map(|(_, warning)| warning.message)
     }
 
     fn evaluate(&self, query: EvaluationQuery) -> PortFuture<'_, Value> {
