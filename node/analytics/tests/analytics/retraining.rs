@@ -209,10 +209,10 @@ fn advice(review: &Review) -> f64 {
 
 #[test]
 fn an_outdated_stand_in_decides_nothing_against_a_retrained_model() {
-    let scenario = Scenario { years: 1, does_fraud_move: true, is_draw_first: true };
-    let mut administration = Administration::new(scenario, 1);
+    let scenario = Scenario { years: 2, does_fraud_move: true, is_draw_first: true };
+    let mut administration = Administration::new(scenario, 3);
     let old = administration.train("risk/1", None);
-    administration.work(&old, 60);
+    administration.work(&old, 100);
     let new = administration.train("risk/2", Some(&old));
     let [new_auc, old_auc] = administration.true_aucs([&new, &old]);
     assert!(new_auc > old_auc + 0.15, "{new_auc} {old_auc}");
@@ -222,10 +222,10 @@ fn an_outdated_stand_in_decides_nothing_against_a_retrained_model() {
     let declarations = Vec::from_iter((0..4_000).map(|_| administration.declare()));
     let scores = administration.score(&new.model, &declarations);
     let budgets = &new.card.thresholds.as_ref().unwrap().budgets;
-    assert_eq!(Vec::from_iter(budgets.iter().map(|it| it.percent)), [5, 10]);
+    assert_eq!(Vec::from_iter(budgets.iter().map(|it| it.percent)), [2, 5, 10]);
     for Threshold { score, share, .. } in budgets {
         let selected = scores.iter().filter(|it| **it >= score.0).count() as f64 / 4_000.0;
-        assert!((share.low.0..share.high.0).contains(&selected), "{selected} {share:?}");
+        assert!((0.67..1.5).contains(&(selected / share.value.0)), "{selected} {share:?}");
     }
 
     for review in [administration.compare([&new, &old]), administration.compare([&old, &new])] {
@@ -240,8 +240,11 @@ fn an_outdated_stand_in_decides_nothing_against_a_retrained_model() {
         );
         assert_ne!(verdict("risk/1"), Verdict::TooFewCases);
     }
-    let alone = administration.review(&[&new], Some(Date(administration.today.0 - 60)));
-    assert!(alone.models[0].holdout && alone.models[0].judgement.warnings.is_empty());
+    // In this seed, the stand-in is worse than random choice since fraud has moved.
+    let stand_in =
+        administration.review(&[&new], Some(Date(administration.today.0 - 100))).models.remove(0);
+    assert!(stand_in.judgement.recent.metrics.unwrap().auc.value.0 < 0.5);
+    assert!(stand_in.holdout && stand_in.judgement.warnings.is_empty());
 
     administration.work(&old, 45);
     let review = administration.compare([&new, &old]);
