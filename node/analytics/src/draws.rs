@@ -123,9 +123,9 @@ fn high_level(selected: &[Scored], day: Date) -> f64 {
 pub(crate) fn among_the_rest_warning(controls: u64) -> Option<Warning> {
     let message = format!(
         "{controls} random controls are left out, because hardly any of them scores as high as the \
-         selections of the model in use. They seem to be drawn only from the declarations that the \
-         model left, so they cannot show how a model ranks all declarations. Draw first, among all \
-         declarations, and write the reason random also if the score is high."
+         selections of the model in use. They seem to have been drawn only from the declarations \
+         that the model left, so they cannot show how a model ranks all declarations. The draw must \
+         come first, and a drawn declaration has the reason random even if its score is high."
     );
     (controls > 0).then(|| Warning::new(AMONG_THE_REST, message))
 }

@@ -38,6 +38,10 @@ pub struct Selections {
     pub controls: u64,
     /// Random controls in which an irregularity was found.
     pub findings: u64,
+    /// Random controls that were drawn only from the declarations that a model left. They overstate
+    /// the lift, but still show whether it is above 1.
+    #[serde(default)]
+    pub among_the_rest: u64,
 }
 
 impl Selections {
@@ -66,9 +70,10 @@ impl Selections {
         let expected_lift =
             at_budget.map_or(0.0, |budget| budget.recall.low.0 * 100.0 / f64::from(BUDGET_PERCENT));
         let model_selection = Selection::Model(model.name().into());
-        let compare = |days: u32, (controls, findings): (u64, u64)| {
+        let compare = |days: u32, (controls, findings, among_the_rest): (u64, u64, u64)| {
             let (selected, hits) = count_cases_and_findings(days, &model_selection);
-            let selections = Selections { days, selected, hits, controls, findings };
+            let selections =
+                Selections { days, selected, hits, controls, findings, among_the_rest };
             match selections.lift_interval()? {
                 (low, _) if low > 1.0 => Some((Verdict::Works, selections)),
                 (_, high) if high < expected_lift.clamp(MIN_EXPECTED_LIFT, MAX_EXPECTED_LIFT) => {
@@ -77,13 +82,19 @@ impl Selections {
                 _ => None,
             }
         };
-        let random = count_cases_and_findings(MAX_AGE_DAYS, &Selection::Random);
+        let (controls, findings) = count_cases_and_findings(MAX_AGE_DAYS, &Selection::Random);
+        let recent = cases.iter().filter(|(case, _)| age_days(case, cases) < MAX_AGE_DAYS);
+        let random = (
+            controls,
+            findings,
+            recent.filter(|(case, _)| case.fairness.is_among_the_rest).count() as u64,
+        );
         // If the recent random controls give no verdict, compare with the random controls on the
         // card. Those are too old to show that the model works, so accept only the verdict
         // `NotBetterThanRandom`.
         let compare_with_card = || {
             let card_controls = card_evaluation?.random.as_ref()?;
-            compare(RECENT_DAYS, (card_controls.cases, card_controls.findings))
+            compare(RECENT_DAYS, (card_controls.cases, card_controls.findings, 0))
                 .filter(|(verdict, _)| *verdict != Verdict::Works)
         };
         compare(RECENT_DAYS, random)
@@ -105,13 +116,20 @@ impl Selections {
 
 impl fmt::Display for Selections {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Selections { days, selected, hits, controls, findings } = *self;
+        let Selections { days, selected, hits, controls, findings, among_the_rest } = *self;
         let percent = |part: u64, total: u64| 100.0 * part as f64 / total as f64;
         write!(
             f,
             "its {selected} selections of the newest {days} days have a hit rate of {:.1} %, and {controls} random controls {:.1} %",
             percent(hits, selected),
             percent(findings, controls)
-        )
+        )?;
+        match among_the_rest {
+            0 => Ok(()),
+            count => write!(
+                f,
+                " (too low for all declarations, because {count} were drawn only from those that the model left)"
+            ),
+        }
     }
 }

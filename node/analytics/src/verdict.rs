@@ -310,7 +310,7 @@ impl Judgement {
                 summary += " While a model selects controls, the verdict rests on the random controls and on the hit rate of those selections.";
             }
             if model.window() != Window::All {
-                summary += " The verdict uses the newer half of the model's window; an evaluation from an earlier day uses more controls.";
+                summary += " Without a chosen first day, the test uses only the newer half of the model's window.";
             }
             if model.external().is_some() {
                 summary += " The verdict begins with the first control after the registration that names this model.";

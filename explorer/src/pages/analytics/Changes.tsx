@@ -8,7 +8,15 @@ import { announce, Note } from "../../ui/feedback";
 import { Button, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
-import { type ComparableModel, isComparable, isExternal, type Model, modelInUse, MODELS_QUERY } from "./card";
+import {
+  asRiskCard,
+  type ComparableModel,
+  isComparable,
+  isExternal,
+  type Model,
+  modelInUse,
+  MODELS_QUERY,
+} from "./card";
 import { CardTest } from "./External";
 import { retryWhileBusy } from "./requests";
 import { SameCases } from "./SameCases";
@@ -29,6 +37,7 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
   const waiting = useRef<AbortController>(undefined);
   useEffect(() => () => waiting.current?.abort(), [open]);
   const action = model.card.external ? "approve" : "activate";
+  const months = asRiskCard(model.card)?.window;
   const title = t(`${action}Named`, { name: model.card.reference });
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { id: model.id } };
@@ -69,7 +78,9 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
           {/* The dialog scrolls down to the input field, so the most serious warnings come last, next to it. */}
           {isExternal(model) && <CardTest card={model.card} />}
           <HealthWarnings model={model} />
-          <p>{t(`confirm.${action}`)}</p>
+          <p>
+            {t(`confirm.${action}`)} {months && t("activateWindow", { count: months })}
+          </p>
           {isContractOutdated ? (
             <Note tone="suspended">{t("reasonUnsupported")}</Note>
           ) : (

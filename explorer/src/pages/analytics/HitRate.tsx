@@ -16,7 +16,8 @@ import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import css from "./analytics.module.css";
 import { MODELS_QUERY, useMetricFormat } from "./card";
-import { HealthWarnings } from "./Warnings";
+import { useReview } from "./review";
+import { Warnings } from "./Warnings";
 
 /**
  * The counts of the controls that one model selected in one month. A row without `model` counts the random controls.
@@ -53,10 +54,12 @@ export default function HitRate(): ReactElement {
         const usedModels = rates.flatMap((it) => (it.controls > 0 && it.model) || []);
         const requestedModel = usedModels.find((it) => it === model);
         const shownModel = requestedModel ?? usedModels[0];
-        const registered = models?.find((it) => it.card.reference === shownModel);
+        const inUse = models?.find(
+          (it) => it.card.reference === shownModel && ["active", "approved"].includes(it.status),
+        );
         return (
           <>
-            {registered && <HealthWarnings model={registered} />}
+            {inUse && <DrawWarning model={inUse.card.reference} />}
             {indexing && <Note tone="suspended">{chartText("counting")}</Note>}
             <RecentMonths summary={summary} />
             {!indexing && model && !requestedModel && <Note>{t("modelUnused", { name: model })}</Note>}
@@ -67,6 +70,12 @@ export default function HitRate(): ReactElement {
       }}
     </Loaded>
   );
+}
+
+/** Warns if random controls were drawn only from the declarations that `model` left, which lowers their hit rate. */
+function DrawWarning({ model }: { model: string }): ReactElement {
+  const warnings = useReview({ model }).data?.warnings ?? [];
+  return <Warnings warnings={warnings.filter((it) => it.code === "random-among-the-rest")} name={model} />;
 }
 
 /**

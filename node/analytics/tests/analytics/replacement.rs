@@ -191,6 +191,12 @@ fn random_controls_that_were_drawn_among_the_rest_are_no_fair_cases() {
         "by its hit rate"
     );
 
+    assert!(
+        in_use.judgement.summary.contains("too low for all declarations"),
+        "{}",
+        in_use.judgement.summary
+    );
+
     let corrected = compare_with_a_broad_challenger(|day| day >= 90);
     assert!(corrected.from.starts_with("2025-04"), "{}", corrected.from);
     assert!(warns(&corrected.warnings) && !warns(&corrected.models[1].judgement.warnings));

@@ -79,7 +79,7 @@ pub(super) fn percent(part: u64, total: u64) -> String {
 pub(super) fn summary(card: &Card) -> String {
     let Card { parameters, engine, data, .. } = card;
     let window = card.window.map_or_else(String::new, |months| {
-        format!(" Its window is {months} months: its rates forget older controls.")
+        format!(" Its rates forget the controls from before its {months}-month window.")
     });
     format!(
         "{} trees of depth {} ({engine}), trained on controls from {} to {}.{window}",

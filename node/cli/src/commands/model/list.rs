@@ -52,7 +52,7 @@ pub(super) async fn run(client: &Client, json: bool) -> anyhow::Result<()> {
                 let sources = &card.data.sources;
                 let results: u64 = sources.iter().map(|it| it.results).sum();
                 let members: BTreeSet<_> = sources.iter().map(|it| &it.member).collect();
-                let window = card.window.map_or_else(String::new, |it| format!(", {it} months"));
+                let window = card.window.map_or_else(String::new, |it| format!(", window {it}"));
                 (
                     "risk",
                     format!("{results} results{window}"),
