@@ -157,8 +157,8 @@ enum Command {
         #[arg(long)]
         keep: PathBuf,
     },
-    /// Measure training and restart on a copy of a network that `decade` has left: with all results,
-    /// and after an upgrade with a window of twelve months
+    /// Measure training and restart on a copy of a network that `decade` has left: with all
+    /// results, and after an upgrade with a window of twelve months
     Window {
         /// The network's directory
         directory: PathBuf,

@@ -40,9 +40,8 @@ pub struct Assignment {
 
 impl Assignment {
     /// Creates an assignment from a snapshot of the control results, which must cover
-    /// [`Period::needed_window`]. `tables` must be the tables
-    /// from which the snapshot's references were built. `scores` replace the stored scores of the
-    /// first model, which must be external.
+    /// [`Period::needed_window`]. `tables` must be the tables from which the snapshot's references
+    /// were built. `scores` replace the stored scores of the first model, which must be external.
     pub fn new(
         member: &str,
         (Snapshot { mut results, references }, tables): (Snapshot, &PublishedTables),

@@ -272,7 +272,8 @@ impl DriftMonitor {
         BANDS.iter().enumerate().filter_map(compare).collect()
     }
 
-    /// Returns the warnings `vanished-fields`, `unknown-values` and `unusual-scores`, where they apply.
+    /// Returns the warnings `vanished-fields`, `unknown-values` and `unusual-scores`, where they
+    /// apply.
     pub fn warnings(&self, model: &Model) -> Vec<Warning> {
         let describe_unusual = |comparisons: Vec<Comparison>, phrase_for: fn(&str) -> String| {
             let describe = |comparison: Comparison| {

@@ -175,8 +175,9 @@ fn case_summaries<'a>(
 }
 
 /// Tests `candidates` on the controls of `member`. `selectors` are the models that may have
-/// selected controls, including any candidates. `results` must include every result from `first_month` on that the member may use,
-/// already processed by [`backdate_imported`](crate::backdate_imported).
+/// selected controls, including any candidates. `results` must include every result from
+/// `first_month` on that the member may use, already processed by
+/// [`backdate_imported`](crate::backdate_imported).
 pub fn review(
     member: &str,
     (results, first_month, references): (&[PackedResult], Month, &Arc<References>),

@@ -1,8 +1,8 @@
 //! The rules for a *stand-in*: a holdout model that is tested in place of its model.
 //!
 //! A stand-in lacks the newest controls. A team retrains because fraud has changed in exactly those
-//! controls, so a stand-in can fail where its model succeeds. It may therefore speak for a retrained
-//! model, but never against it.
+//! controls, so a stand-in can fail where its model succeeds. It may therefore speak for a
+//! retrained model, but never against it.
 
 use crate::{
     Candidate, Judgement, Review, Verdict,

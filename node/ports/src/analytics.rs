@@ -44,7 +44,8 @@ pub trait AnalyticsPort: Send + Sync + 'static {
     fn check_external(&self, id: RecordId) -> PortFuture<'_, ()>;
 
     /// Checks the model card of an external model. The card comes with an uploaded manifest, which
-    /// lists the training records. The member must be allowed to train on each of them.
+    /// lists the training records. The member must be allowed to train on each of them. Also
+    /// refuses a built-in model's thresholds while a sibling could not read them.
     fn check_card(&self, card: String) -> PortFuture<'_, ()>;
 
     /// Returns the hit rates of one member or of all, and whether the node has counted all results.
@@ -118,8 +119,8 @@ pub struct EvaluationQuery {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct ModelStanding {
     /// `works`, `too-few-cases`, `not-better-than-random` or `worse-than-card`. It is `pending`
-    /// while the node tests the model on new results, and `unknown` if the test failed, or runs only
-    /// on request.
+    /// while the node tests the model on new results, and `unknown` if the test failed, or runs
+    /// only on request.
     #[schema(example = "works")]
     pub verdict: &'static str,
     /// The verdict and its figures in English.

@@ -130,8 +130,8 @@ impl Network {
         Self::make_of_with_parameters(name, &[]).await
     }
 
-    /// Creates a network of one or two members, each with one node. The contracts and parameters are
-    /// those of the development network. No node is started.
+    /// Creates a network of one or two members, each with one node. The contracts and parameters
+    /// are those of the development network. No node is started.
     pub async fn make_small(members: usize) -> Network {
         let shipped = std::fs::read_to_string(network_configs().join("dev.toml"))
             .expect("a network that ships");

@@ -145,8 +145,8 @@ fn with_few_random_controls_the_comparison_abstains_and_says_what_it_needs() {
 }
 
 /// Simulates 180 days in which `old/1` selects the highest 5 % of each day's declarations. It knows
-/// half of the fraud very well, and the challenger has only a weak sign of all. `is_draw_first` says
-/// of each day whether the random controls come from all declarations.
+/// half of the fraud very well, and the challenger has only a weak sign of all. `is_draw_first`
+/// says of each day whether the random controls come from all declarations.
 fn compare_with_a_broad_challenger(is_draw_first: fn(u32) -> bool) -> Review {
     let mut generator = Generator(4);
     let mut history = History::default();

@@ -223,7 +223,8 @@ async fn an_imported_model_gets_the_window_of_its_table(network: &Network) {
     foreign["learner"]["attributes"] = json!({"precinto_feature_version": "4"});
     foreign.as_object_mut().unwrap().remove("holdout");
     fs::write(&model, foreign.to_string()).unwrap();
-    let [table, model] = [table.display(), model.display()];
+    let table = table.display();
+    let model = model.display();
     let declared = network.root().join("declaration.json");
     let score = format!("--at uy-dna score {} --model-file {model}", declared.display());
     assert_fails(network, &words(&score), 1, &["states no window"]);

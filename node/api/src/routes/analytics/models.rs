@@ -39,9 +39,9 @@ pub(crate) struct ModelActivationForm {
 /// Requires the role `supervisor`. The caller must not be the model's author. The node first checks
 /// that it can load the model. If the model's window differs from the active model's, the node also
 /// loads its rates, and responds with `rates-loading` meanwhile. A model with a window fails with
-/// `sibling-outdated` while another node of the member runs an earlier release. The `reason` appears in the version history of the model's record.
-/// If the channel's `models` contract is too old to store a reason, a request with one fails with
-/// `contract-outdated`.
+/// `sibling-outdated` while another node of the member runs an earlier release. The `reason`
+/// appears in the version history of the model's record. If the channel's `models` contract is too
+/// old to store a reason, a request with one fails with `contract-outdated`.
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/activate", operation_id = "activate_model", tag = "analytics",
     request_body = Option<ModelActivationForm>,

@@ -52,8 +52,8 @@ pub(crate) struct SummaryAnswer {
 /// Counts the control results that this node's member may use.
 ///
 /// The node counts a month in memory at the first request for it, and then keeps the counters up to
-/// date. With millions of results, set `from`: the node then decrypts no older results, and takes the
-/// hit rates from the last twelve months if those suffice.
+/// date. With millions of results, set `from`: the node then decrypts no older results, and takes
+/// the hit rates from the last twelve months if those suffice.
 #[utoipa::path(
     get, path = "/v1/records/control-result/summary", operation_id = "summarize_control_results", tag = "records", params(SummaryParams),
     responses((status = 200, description = "The counts", body = SummaryAnswer)),

@@ -171,7 +171,8 @@ pub(crate) fn summary(review: &Review) -> Vec<String> {
         lines.push(match review.difference.as_ref().map(|it| it.auc) {
             None => {
                 let needed = review.needed.map_or_else(String::new, |it| format!(" {it}"));
-                let [first, second] = [&first.model, &second.model];
+                let first = &first.model;
+                let second = &second.model;
                 match String::from_iter(
                     obstacles(review).map(|it| format!(" {} [{}]", it.message, it.code)),
                 ) {

@@ -113,7 +113,8 @@ pub(super) async fn run(client: &Client, json: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Formats the AUC of a card's test, with the kind of its cases unless they are simply all controls.
+/// Formats the AUC of a card's test, with the kind of its cases unless they are simply all
+/// controls.
 fn tested_auc(evaluation: Option<&Evaluation>) -> Option<String> {
     let evaluation = evaluation?;
     let (is_representative, metrics) = evaluation.fair_metrics()?;

@@ -156,10 +156,21 @@ impl UnregisteredModel {
         family: &str,
         json: bool,
     ) -> anyhow::Result<RegisteredModel<Card>> {
-        let card = fit_schema(client, self.card(format!("{family}/0"))?).await?;
+        let mut card = fit_schema(client, self.card(format!("{family}/0"))?).await?;
         upload_files(client, &self.file, &self.manifest, json).await?;
         for reference in next_names(client, family).await? {
-            if let Some(model) = file_card(client, Card { reference, ..card.clone() }).await? {
+            card.reference = reference;
+            let mut filed = file_card(client, card.clone()).await;
+            if let Some(error) =
+                filed.as_ref().err().and_then(|it| it.downcast_ref::<ClientError>())
+                && error.code() == Some("sibling-outdated")
+                && let Some(earlier) = card.for_earlier_schema()
+            {
+                output::notice(format_args!("note: the card has no thresholds: {error}"));
+                card = earlier;
+                filed = file_card(client, card.clone()).await;
+            }
+            if let Some(model) = filed? {
                 return Ok(model);
             }
         }

@@ -135,9 +135,9 @@ impl<P: Projection> Default for Projected<P> {
 }
 
 impl<P: Projection> Projected<P> {
-    /// Removes the records that have changed, are out of scope or may no longer be used, and schedules a recheck of
-    /// the others. Returns one item per version: its basis if its document must be read, or else
-    /// `None`.
+    /// Removes the records that have changed, are out of scope or may no longer be used, and
+    /// schedules a recheck of the others. Returns one item per version: its basis if its document
+    /// must be read, or else `None`.
     pub(in crate::node) fn review<'a>(
         &mut self,
         exchange: &Exchange,

@@ -30,7 +30,8 @@ use std::{
 
 use parking_lot::Mutex;
 use precinto_analytics::{
-    Consignment, DEFAULT_WINDOW_RESULTS, DriftMonitor, Health, HitRate, Window, card::Warning,
+    Consignment, DEFAULT_WINDOW_RESULTS, DriftMonitor, Health, HitRate, Window,
+    card::{Card, Warning},
     classifier::AnyCard,
 };
 use precinto_exchange::IdKeys;
@@ -256,14 +257,23 @@ impl Analytics {
     /// Checks that the member's nodes can score with a model. If its window differs from the active
     /// model's, first loads its rates, so that this node scores without a pause.
     async fn prepare_activation(&self, id: RecordId) -> Result<(), NodeError> {
-        let window = self.models.load(id, &id.to_string()).await?.window();
-        if window != Window::All {
-            self.exchange.siblings.check_release("cannot score with a model that has a window")?;
-        }
+        let model = self.models.load(id, &id.to_string()).await?;
+        self.check_siblings(&model.card)?;
+        let window = model.window();
         if self.windows.active().is_some_and(|active| active != window) {
             drop(self.exact_rates(window).await?);
         }
         Ok(())
+    }
+
+    /// Fails if a sibling may be too old to read a card, without which it cannot score.
+    fn check_siblings(&self, card: &Card) -> Result<(), NodeError> {
+        if card.window.is_none() && card.thresholds.is_none() {
+            return Ok(());
+        }
+        self.exchange
+            .siblings
+            .check_release("cannot score with a model that has a window or thresholds")
     }
 
     async fn lock_manifests(&self) -> Result<OwnedMutexGuard<()>, NodeError> {
@@ -465,9 +475,16 @@ impl AnalyticsPort for Analytics {
 
     fn check_card(&self, card: String) -> PortFuture<'_, ()> {
         Box::pin(async move {
-            // Only the card of an external model is checked here. If the card cannot be parsed,
-            // return `Ok` too, because schema validation refuses such a card.
-            let Ok(AnyCard::External(card)) = AnyCard::read(&card) else { return Ok(()) };
+            let card = match AnyCard::read(&card) {
+                Ok(AnyCard::External(card)) => card,
+                // The client can file this card without its thresholds. A model with a window has
+                // no such alternative, and waits for the siblings only at its activation.
+                Ok(AnyCard::Risk(card)) if card.window.is_none() => {
+                    return self.check_siblings(&card);
+                }
+                // Schema validation refuses a card that cannot be parsed.
+                _ => return Ok(()),
+            };
             self.exchange.check_caught_up().await?;
             let permit = self.lock_manifests().await?;
             let exchange = self.exchange.clone();
