@@ -105,7 +105,7 @@ impl ModelDescription {
 
 impl Candidate {
     /// Returns the model's name; empty for a file without a card.
-    pub(crate) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         match self {
             Candidate::BuiltIn(_, card) => card.as_ref().map_or("", |it| &it.reference),
             Candidate::External(external) => &external.name,

@@ -11,10 +11,20 @@ use std::{collections::BTreeSet, ops::Range};
 
 use precinto_protocol::aeo::Date;
 
-use crate::{card::Warning, evaluation::Case, fairness::IN_USE_DAYS, label::Selection};
+use crate::{
+    Candidate, ControlResult, External, Model, PackedResult, card::Warning, evaluation::Case,
+    fairness::IN_USE_DAYS, label::Selection,
+};
 
 /// The code of the warning.
 pub const AMONG_THE_REST: &str = "random-among-the-rest";
+
+/// The code of the warning that the check lacks scores.
+pub const UNCHECKED_DRAW: &str = "unchecked-draw";
+
+/// The scores of a model that the selections do not name are tried only on this many random
+/// controls, because fewer often have no high one by chance.
+const MIN_CONTROLS_FOR_GUESS: usize = 300;
 
 /// A model with fewer selections than this, or with less than one for every
 /// [`MAX_CONTROLS_PER_SELECTION`] random controls, takes too few cases from the draw to matter.
@@ -39,49 +49,146 @@ struct Scored {
     score: f64,
 }
 
-/// Returns the indices of the random controls that were drawn among the rest. `cases` are sorted by
-/// day. `recompute` returns the named model's score of each case, if that model is available. It
-/// is called only if the control results lack the scores.
-pub(crate) fn drawn_among_the_rest(
+/// The outcome of the check.
+#[derive(Default)]
+pub(crate) struct Draws {
+    /// The indices of the random controls that were drawn among the rest.
+    pub(crate) among_the_rest: BTreeSet<usize>,
+    /// The indices of the random controls that would judge the selecting model, although its
+    /// selections have no scores with which the draw could be checked.
+    pub(crate) unverifiable: BTreeSet<usize>,
+    /// The indices of the selections that left only the rest to those random controls.
+    pub(crate) selections: BTreeSet<usize>,
+    /// Whether a model scored the random controls, but none of the selections.
+    is_doubtful: bool,
+    /// The selecting models without scores. `None` stands for selections that name no model.
+    unchecked: BTreeSet<Option<String>>,
+}
+
+/// Checks the draw of the random controls among `cases`, which are sorted by day. `recompute`
+/// returns a model's score of each case, and is called only if the control results lack the scores.
+pub(crate) fn check(
     cases: &[Case<'_>],
-    recompute: impl Fn(&str) -> Option<Vec<f64>>,
-) -> BTreeSet<usize> {
-    let mut marked = BTreeSet::new();
-    for model in BTreeSet::from_iter(cases.iter().filter_map(selecting_model)) {
-        let indices = || 0..cases.len();
+    (models, is_comparison): (&[Candidate], bool),
+    recompute: impl Fn(&Model) -> Vec<f64>,
+) -> Draws {
+    let mut draws = Draws::default();
+    let selections = || cases.iter().map(|case| Some(&case.result?.selection));
+    let selectors = BTreeSet::from_iter(selections().flatten().filter(|it| may_be_by_model(it)));
+    let named = BTreeSet::from_iter(selectors.iter().filter_map(|it| it.model_name()));
+    for selection in selectors {
+        let name = selection.model_name();
         let day = |index: usize| cases[index].consignment.day;
-        let selected =
-            Vec::from_iter(indices().filter(|it| selecting_model(&cases[*it]) == Some(model)));
+        let selected = selections().enumerate().filter(|it| it.1 == Some(selection));
+        let selected = Vec::from_iter(selected.map(|(index, _)| index));
         let is_in_use = |index: usize| {
             let earlier = &selected[..selected.partition_point(|it| day(*it) <= day(index))];
             earlier.last().is_some_and(|it| day(index).0 - day(*it).0 < IN_USE_DAYS)
                 && day(index) <= day(selected[selected.len() - 1])
         };
-        let random =
-            Vec::from_iter(indices().filter(|it| cases[*it].is_random() && is_in_use(*it)));
+        let random = (0..cases.len()).filter(|it| cases[*it].is_random() && is_in_use(*it));
+        let random = Vec::from_iter(random);
         let needed_selections = MIN_SELECTIONS.max(random.len() / MAX_CONTROLS_PER_SELECTION);
         if random.is_empty() || selected.len() < needed_selections {
             continue;
         }
+        // Returns the scores of the selections and of the random controls, if most have one.
         let with_scores = |score: &dyn Fn(usize) -> Option<f64>| {
             let scored =
                 |&index: &usize| Some(Scored { index, day: day(index), score: score(index)? });
-            [&selected, &random].map(|it| Vec::from_iter(it.iter().filter_map(scored)))
+            [&selected, &random].map(|all| {
+                Some(Vec::from_iter(all.iter().filter_map(scored)))
+                    .filter(|scored| 2 * scored.len() >= all.len())
+            })
         };
-        let mut scored = with_scores(&|index| cases[index].result?.external_score(model));
-        if 2 * scored[0].len() < selected.len() || 2 * scored[1].len() < random.len() {
-            let Some(scores) = recompute(model) else { continue };
-            scored = with_scores(&|index| Some(scores[index]));
-        }
-        for run in runs_without_high_controls(&scored[0], &scored[1]) {
-            marked.extend(random.iter().filter(|index| run.contains(index)));
+        let stored = |name: &str| with_scores(&|index| cases[index].result?.external_score(name));
+        let scores_of = |model: &Candidate| match (stored(model.name()), model.model()) {
+            ([None, _] | [_, None], Some(built_in)) => {
+                let scores = recompute(built_in);
+                with_scores(&|index| Some(scores[index]))
+            }
+            (scores, _) => scores,
+        };
+        let mut mark = |scores: &[Option<Vec<Scored>>; 2]| {
+            let [Some(of_selected), Some(of_random)] = scores else { return };
+            for run in runs_without_high_controls(of_selected, of_random) {
+                draws.among_the_rest.extend(random.iter().filter(|index| run.contains(index)));
+                draws.selections.extend(selected.iter().filter(|index| run.contains(index)));
+            }
+        };
+        let selector = models.iter().find(|it| Some(it.name()) == name);
+        match selector.map(scores_of).or_else(|| name.map(stored)).unwrap_or_default() {
+            scores @ [Some(_), Some(_)] => mark(&scores),
+            _ => {
+                // The selections may be those of a known model. If they are not, a complete draw
+                // still has controls that this model scores as it scores the selections.
+                if random.len() >= MIN_CONTROLS_FOR_GUESS {
+                    models.iter().for_each(|model| mark(&scores_of(model)));
+                }
+                // A model that scored only the random controls may have made the selections.
+                let may_be_selector = |model: &Candidate| {
+                    let has_no_selections = !named.contains(model.name())
+                        && model.external().is_some_and(External::reads_stored_scores);
+                    (Some(model.name()) == name || is_comparison && has_no_selections)
+                        && model.model().is_none()
+                        && matches!(stored(model.name()), [None, Some(_)])
+                };
+                let is_unverifiable = models.iter().any(may_be_selector);
+                if is_unverifiable {
+                    draws.unverifiable.extend(&random);
+                    draws.selections.extend(&selected);
+                }
+                let results = random.iter().filter_map(|it| cases[*it].result);
+                let is_doubtful =
+                    BTreeSet::from_iter(results.flat_map(ControlResult::named_models))
+                        .into_iter()
+                        .any(|it| !named.contains(it) && matches!(stored(it), [None, Some(_)]));
+                draws.is_doubtful |= is_doubtful;
+                if (is_unverifiable || is_doubtful || selection.is_by_model())
+                    && !random.iter().all(|it| draws.among_the_rest.contains(it))
+                {
+                    draws.unchecked.insert(name.map(String::from));
+                }
+            }
         }
     }
-    marked
+    draws.unverifiable.retain(|it| !draws.among_the_rest.contains(it));
+    draws
 }
 
-fn selecting_model<'a>(case: &Case<'a>) -> Option<&'a str> {
-    if let Selection::Model(name) = &case.result?.selection { Some(name) } else { None }
+/// A risk system may file a model's selections under another reason, such as `risk-rule`.
+fn may_be_by_model(selection: &Selection) -> bool {
+    !matches!(selection, Selection::Random | Selection::Campaign)
+}
+
+impl Draws {
+    /// Returns a warning if the lack of scores removes controls from a test, or leaves its figures
+    /// open to a draw among the rest.
+    pub(crate) fn unchecked_warning(&self, is_comparison: bool) -> Option<Warning> {
+        let title = |name: &Option<String>| name.clone().unwrap_or("the risk system".into());
+        let selectors = Vec::from_iter(self.unchecked.iter().map(title)).join(" and ");
+        let effect = match self.unverifiable.len() {
+            0 if !(is_comparison || self.is_doubtful) || self.unchecked.is_empty() => return None,
+            0 => "If they were not, the figures hold only for the declarations that were left."
+                .into(),
+            count => format!("The test therefore leaves out {count} random controls."),
+        };
+        let message = format!(
+            "The node cannot check that the random controls were drawn before the selections of \
+             {selectors}. {effect} The check needs the model's name and score for its selections, \
+             and for the random controls."
+        );
+        Some(Warning::new(UNCHECKED_DRAW, message))
+    }
+}
+
+/// Returns the names of the models that selected `results`. `None` stands for selections that name
+/// no model.
+pub fn selecting_models<'a>(
+    results: impl Iterator<Item = &'a PackedResult>,
+) -> BTreeSet<Option<String>> {
+    let selections = results.map(|it| it.unpack().selection).filter(may_be_by_model);
+    selections.map(|it| it.model_name().map(String::from)).collect()
 }
 
 /// Returns the ranges of cases in which the `random` controls lack the high ones.

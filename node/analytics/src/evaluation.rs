@@ -24,7 +24,7 @@ use crate::{
         Segment, ThreatEvaluation, Thresholds, Warning,
     },
     consignment::{Key, Line, key},
-    draws::{among_the_rest_warning, drawn_among_the_rest},
+    draws::{self, Draws, among_the_rest_warning},
     fairness::Fairness,
     features::HS_ORIGIN_COLUMN,
     fields::FieldPresence,
@@ -117,7 +117,11 @@ impl TrainingSet {
         let lookup = LookupBaseline::new(earlier, &cases);
         let mut test =
             Test { member: &self.member, references: &self.references, from, cases, lookup };
-        test.check_draws(&self.selectors, self.inputs.iter().map(Input::history_entry));
+        test.check_draws(
+            (&self.selectors, false),
+            (&[], &[]),
+            self.inputs.iter().map(Input::history_entry),
+        );
         let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
         let predictions = test.predict_cases(&models, self.inputs.iter().map(Input::history_entry));
         model.profile = test.profile(&predictions[0]);
@@ -189,11 +193,7 @@ impl Test<'_> {
             basis: if is_synthetic { "truth" } else { "controls" }.into(),
             cases: cases.len() as u64,
             findings: findings(OVERALL),
-            model_selected: cases
-                .iter()
-                .filter_map(|it| it.result)
-                .filter(|it| it.selection.is_by_model())
-                .count() as u64,
+            model_selected: cases.iter().filter(|it| it.is_by_model()).count() as u64,
             methods,
             gain: local.and_then(|(_, local)| estimate_metrics(&rankings[0].1, Some(local))),
             segments: segments(cases, &pooled_scores, lookup),
@@ -217,22 +217,30 @@ impl Test<'_> {
         ))
     }
 
-    /// Marks the random controls that were [drawn among the rest](crate::draws). `models` may
-    /// include the models that selected the cases.
+    /// Marks the random controls that were [drawn among the rest](crate::draws). `selectors` has
+    /// the models that may have selected the cases, and says whether the test is a comparison.
+    /// `known` has the models whose predictions are already computed.
     pub(crate) fn check_draws<'r>(
         &mut self,
-        models: &[Candidate],
+        selectors: (&[Candidate], bool),
+        known: (&[&Model], &[Vec<Prediction>]),
         results: impl Iterator<Item = (Fingerprint, &'r PackedResult)> + Clone,
-    ) {
-        let recompute = |name: &str| {
-            let model = models.iter().find(|it| it.name() == name)?.model()?;
-            let predictions = self.predict_cases(&[model], results.clone()).pop()?;
-            Some(predictions.iter().map(|it| it.scores[OVERALL]).collect())
+    ) -> Draws {
+        let scores =
+            |predictions: &[Prediction]| predictions.iter().map(|it| it.scores[OVERALL]).collect();
+        let recompute = |model: &Model| match known.0.iter().position(|it| std::ptr::eq(*it, model))
+        {
+            Some(index) => scores(&known.1[index]),
+            None => scores(&self.predict_cases(&[model], results.clone())[0]),
         };
-        for index in drawn_among_the_rest(&self.cases, recompute) {
-            self.cases[index].fairness =
-                Fairness { is_random: false, is_among_the_rest: true, is_model_in_use: true };
+        let draws = draws::check(&self.cases, selectors, recompute);
+        draws.selections.iter().for_each(|it| self.cases[*it].fairness.is_model_in_use = true);
+        for index in draws.among_the_rest.union(&draws.unverifiable) {
+            let is_among_the_rest = draws.among_the_rest.contains(index);
+            self.cases[*index].fairness =
+                Fairness { is_random: false, is_among_the_rest, is_model_in_use: true };
         }
+        draws
     }
 
     /// Returns each model's prediction for each case. A prediction uses only the `results` that
@@ -357,6 +365,19 @@ impl<'a> Case<'a> {
 
     pub(crate) fn is_random(&self) -> bool {
         self.fairness.is_random
+    }
+
+    /// Whether a model selected the case, as its reason or the check of the draw shows.
+    fn is_by_model(&self) -> bool {
+        self.result.is_some_and(|it| {
+            it.selection.is_by_model()
+                || it.selection == Selection::Other && self.fairness.is_model_in_use
+        })
+    }
+
+    /// Whether the case has the reason `random`, but failed the check of the draw.
+    pub(crate) fn is_unfair_draw(&self) -> bool {
+        !self.is_random() && self.result.is_some_and(|it| it.selection == Selection::Random)
     }
 
     /// Whether the case is a random control, or a declaration of a synthetic sample.

@@ -15,6 +15,9 @@ use crate::{Fingerprint, History, card::Warning, trained::join_names};
 /// A model gets a warning when this share of its training records is no longer available.
 const UNCOVERED_WARNING_SHARE: f64 = 0.05;
 
+/// The header and each record of a manifest are far shorter than this.
+const MAX_ITEM_BYTES: usize = 4_096;
+
 /// The records of a training manifest, by owner.
 pub struct TrainingRecords(BTreeMap<String, Vec<Fingerprint>>);
 
@@ -53,23 +56,76 @@ pub fn expiry_warning(expired: u64, records: u64) -> Option<Warning> {
         .then(|| Warning::new("expired-data", message))
 }
 
+/// Reads an encoded [`Manifest`](precinto_protocol::proof::trace::Manifest) in pieces of any size,
+/// and keeps only a fingerprint of each record.
+#[derive(Default)]
+pub struct ManifestReader {
+    /// The beginning of the header or the record that the next piece continues.
+    pending: Vec<u8>,
+    /// The number of records that are still to come; `None` before the header.
+    remaining: Option<u64>,
+    by_owner: BTreeMap<String, Vec<Fingerprint>>,
+}
+
+impl ManifestReader {
+    /// Reads the next piece.
+    ///
+    /// # Errors
+    /// If the file is not a manifest.
+    pub fn push(&mut self, piece: &[u8]) -> Result<(), decode::Error> {
+        let mut bytes = std::mem::take(&mut self.pending);
+        bytes.extend(piece);
+        let mut decoder = Decoder::new(&bytes);
+        while self.remaining != Some(0) {
+            let rest = &bytes[decoder.position()..];
+            match self.read_item(&mut decoder) {
+                Err(error) if error.is_end_of_input() && rest.len() < MAX_ITEM_BYTES => {
+                    self.pending = rest.into();
+                    break;
+                }
+                outcome => outcome?,
+            }
+        }
+        Ok(())
+    }
+
+    fn read_item(&mut self, decoder: &mut Decoder<'_>) -> Result<(), decode::Error> {
+        let Some(remaining) = &mut self.remaining else {
+            decoder.array()?;
+            let _seed = decoder.bytes()?;
+            let no_length = || decode::Error::message("the list of records has no length");
+            self.remaining = Some(decoder.array()?.ok_or_else(no_length)?);
+            return Ok(());
+        };
+        let record: TrainingRecord = decoder.decode()?;
+        let fingerprint = Fingerprint::from_record(&record);
+        self.by_owner.entry(record.owner).or_default().push(fingerprint);
+        *remaining -= 1;
+        Ok(())
+    }
+
+    /// Returns the records.
+    ///
+    /// # Errors
+    /// If the manifest is incomplete.
+    pub fn finish(mut self) -> Result<TrainingRecords, decode::Error> {
+        self.by_owner.values_mut().for_each(Vec::shrink_to_fit);
+        let is_complete = self.remaining == Some(0);
+        is_complete
+            .then_some(TrainingRecords(self.by_owner))
+            .ok_or_else(decode::Error::end_of_input)
+    }
+}
+
 impl TrainingRecords {
-    /// Reads an encoded [`Manifest`](precinto_protocol::proof::trace::Manifest), one record at a
-    /// time.
+    /// Reads an encoded [`Manifest`](precinto_protocol::proof::trace::Manifest).
     ///
     /// # Errors
     /// If the file is not a manifest.
     pub fn read(manifest: &[u8]) -> Result<TrainingRecords, decode::Error> {
-        let mut decoder = Decoder::new(manifest);
-        decoder.array()?;
-        let _seed = decoder.bytes()?;
-        let mut by_owner: BTreeMap<String, Vec<Fingerprint>> = BTreeMap::new();
-        for record in decoder.array_iter::<TrainingRecord>()? {
-            let record = record?;
-            let fingerprint = Fingerprint::from_record(&record);
-            by_owner.entry(record.owner).or_default().push(fingerprint);
-        }
-        Ok(TrainingRecords(by_owner))
+        let mut reader = ManifestReader::default();
+        manifest.chunks(1 << 20).try_for_each(|piece| reader.push(piece))?;
+        reader.finish()
     }
 
     /// Returns the number of records.

@@ -133,7 +133,7 @@ pub(crate) struct Irregularity {
 }
 
 /// The reason for a control.
-#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub(crate) enum Selection {
     #[n(0)]
     Random,
@@ -152,6 +152,10 @@ pub(crate) enum Selection {
 impl Selection {
     pub(crate) fn is_by_model(&self) -> bool {
         matches!(self, Selection::Model(_) | Selection::UnnamedModel)
+    }
+
+    pub(crate) fn model_name(&self) -> Option<&str> {
+        if let Selection::Model(name) = self { Some(name) } else { None }
     }
 
     pub(crate) fn read(document: &Value) -> Selection {
@@ -237,8 +241,7 @@ impl ControlResult {
 
     /// Returns the names of the models that scored or selected the consignment.
     pub(crate) fn named_models(&self) -> impl Iterator<Item = &str> {
-        let selector = if let Selection::Model(name) = &self.selection { Some(name) } else { None };
-        self.scores.iter().map(|(name, _)| name).chain(selector).map(String::as_str)
+        self.scores.iter().map(|(name, _)| name.as_str()).chain(self.selection.model_name())
     }
 
     /// Replaces or removes the score of a model.

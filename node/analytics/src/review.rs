@@ -255,8 +255,12 @@ fn test_models(
     let lookup = LookupBaseline::new(earlier, &cases);
     let mut test = Test { member, references, from, cases, lookup };
     let numbered_results = (0..).map(Fingerprint).zip(results);
-    test.check_draws(selectors, numbered_results.clone());
-    let mut predictions = test.predict_cases(&models, numbered_results);
+    let mut predictions = test.predict_cases(&models, numbered_results.clone());
+    let draws = test.check_draws(
+        (selectors, candidates.len() > 1),
+        (&models, &predictions),
+        numbered_results,
+    );
     let is_stand_in =
         |index: usize| candidates[index].model().is_some_and(|it| !std::ptr::eq(it, models[index]));
     let judge_candidate = |(index, predictions): (usize, &Vec<Prediction>)| {
@@ -281,8 +285,8 @@ fn test_models(
     };
     let judgements: Vec<Judgement> = predictions.iter().enumerate().map(judge_candidate).collect();
     let mut warnings = external_warnings(&test.cases, candidates);
-    let among_the_rest = test.cases.iter().filter(|it| it.fairness.is_among_the_rest).count();
-    warnings.extend(among_the_rest_warning(among_the_rest as u64));
+    warnings.extend(among_the_rest_warning(draws.among_the_rest.len() as u64));
+    warnings.extend(draws.unchecked_warning(candidates.len() > 1));
     let shortened_message = format!(
         "A test takes at most {MAX_ROWS} lines, so it omits {omitted} controls up to {from}. Choose an earlier last day to test them."
     );
@@ -290,7 +294,7 @@ fn test_models(
     apply_external_scores(&mut test, &mut predictions, candidates);
     let by_kind = |predictions: &Vec<Prediction>| {
         let scored = test.cases.iter().zip(predictions.iter().map(|it| it.scores[OVERALL]));
-        let scored = Vec::from_iter(scored.filter(|(case, _)| !case.fairness.is_among_the_rest));
+        let scored = Vec::from_iter(scored.filter(|(case, _)| !case.is_unfair_draw()));
         [true, false]
             .map(|random| Controls::new(scored.iter().filter(|it| it.0.is_random() == random)))
     };
@@ -324,8 +328,10 @@ fn test_models(
     warnings
         .extend(few_findings_warning(findings).filter(|_| findings > 0 && candidates.len() == 1));
     // More random controls do not help while most of them are left out.
-    let mut needed = Needed::estimate(findings, random_outcomes.into_iter())
-        .filter(|_| candidates.len() > 1 && among_the_rest <= own_cases.len());
+    let mut needed = Needed::estimate(findings, random_outcomes.into_iter()).filter(|_| {
+        candidates.len() > 1
+            && draws.among_the_rest.len() + draws.unverifiable.len() <= own_cases.len()
+    });
     if needed.is_some() && candidates.iter().filter(|it| reads_stored_scores(it)).count() > 1 {
         // Further controls would not help, because they too would name only one model.
         needed = None;

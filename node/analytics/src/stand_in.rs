@@ -68,7 +68,7 @@ impl Card {
     pub fn compare_with_used(&mut self, used_models: &[Card]) {
         let earlier = used_models.iter().filter(|it| it.data.until < self.data.until);
         let Some(predecessor) = earlier.max_by_key(|it| &it.data.until) else { return };
-        let Some(evaluation) = &self.evaluation else { return };
+        let Some(evaluation) = self.conclusive_evaluation() else { return };
         let auc = |test: &Evaluation| Some(test.fair_metrics()?.1.auc);
         let aucs = auc(evaluation).zip(predecessor.conclusive_evaluation().and_then(auc));
         let is_lower = aucs.is_some_and(|(own, earlier)| is_clearly_below(own, earlier));
@@ -84,7 +84,20 @@ impl Card {
              from {next_day} on.",
             evaluation.from, predecessor.reference
         );
-        self.warnings.retain(|it| it.code != Verdict::NotBetterThanRandom.name());
-        self.warnings.insert(0, Warning::new(OUTDATED_STAND_IN, message));
+        self.mark_inconclusive(Warning::new(OUTDATED_STAND_IN, message));
+    }
+
+    /// Replaces the card's verdict with a warning that has the code [`OUTDATED_STAND_IN`].
+    pub fn mark_inconclusive(&mut self, warning: Warning) {
+        let replaced = [Verdict::NotBetterThanRandom.name(), OUTDATED_STAND_IN];
+        self.warnings.retain(|it| !replaced.contains(&&*it.code));
+        self.warnings.insert(0, warning);
+    }
+
+    /// Returns the card's test if it may stand for the model in a list. A card without thresholds
+    /// does not say whether a model selected its test cases, so it needs random controls.
+    pub fn listed_evaluation(&self) -> Option<&Evaluation> {
+        let is_fair = |it: &&Evaluation| self.thresholds.is_some() || it.metrics(true).is_some();
+        self.conclusive_evaluation().filter(is_fair)
     }
 }

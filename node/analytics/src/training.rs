@@ -221,16 +221,12 @@ impl TrainingSet {
     }
 
     /// Returns the names of the models that selected the member's controls in the test period.
-    pub fn selecting_models(&self) -> BTreeSet<String> {
+    pub fn selecting_models(&self) -> BTreeSet<Option<String>> {
         let own = self.cases.iter().filter(|(index, case)| {
             self.inputs[*index].record.owner == self.member
                 && self.test_start.is_some_and(|(_, day)| case.day() >= day)
         });
-        let name = |(_, case): &(usize, PackedResult)| match case.unpack().selection {
-            Selection::Model(name) => Some(name),
-            _ => None,
-        };
-        own.filter_map(name).collect()
+        crate::selecting_models(own.map(|(_, case)| case))
     }
 
     /// Supplies those of the [`selecting_models`](Self::selecting_models) that are built in. The

@@ -9,9 +9,8 @@ use precinto_protocol::{aeo::Date, records::Month};
 
 use crate::{FEATURE_VERSION, WINDOW_FEATURE_VERSION, card::Warning};
 
-/// The default window is the fewest whole years that hold this many usable results. With fewer
-/// results, a model has no window by default.
-pub const DEFAULT_WINDOW_RESULTS: usize = 200_000;
+/// From this many results on, loading them all slows a node's start noticeably.
+pub const MANY_RESULTS: usize = 200_000;
 
 /// A window is too thin if its results are fewer than the model's training records, divided by this
 /// number.

@@ -40,7 +40,7 @@ import { Importance, Performance } from "./Performance";
 import { Segments } from "./Segments";
 import SinceTraining from "./SinceTraining";
 import { Thresholds } from "./Thresholds";
-import { ModelWarnings } from "./Warnings";
+import { ModelWarnings, useCorrectedCard } from "./Warnings";
 
 type Version = Schemas["RecordAnswer"] & Schemas["ActivationReason"];
 
@@ -99,7 +99,10 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
   const query = useQuery({ queryKey: [...MODELS_QUERY.queryKey, id], queryFn: () => loadVersions(id) });
-  const card = query.data && cardOf(query.data.newest);
+  const stored = query.data && cardOf(query.data.newest);
+  const card = useCorrectedCard(
+    query.data && stored && { id, status: statusOf(query.data.newest, stored), card: stored },
+  );
   const { summary, result } = useSentences(card);
   const riskCard = asRiskCard(card);
   return (

@@ -29,7 +29,7 @@ import {
 } from "./card";
 import { ExternalModels } from "./External";
 import { Training } from "./Training";
-import { HealthWarnings, VerdictCell, WarningsCell } from "./Warnings";
+import { HealthWarnings, useCorrectedCard, VerdictCell, WarningsCell } from "./Warnings";
 
 // Loaded lazily, because only this section needs the plotting library.
 const SinceTraining = lazy(() => import("./SinceTraining"));
@@ -39,6 +39,7 @@ export function Models(): ReactElement {
   const query = useQuery(MODELS_QUERY);
   const modelColumns = useModelColumns();
   const active = query.data?.filter(isRiskModel).find((it) => it.status === "active");
+  const activeCard = useCorrectedCard(active);
   return (
     <Loaded query={query}>
       {(models) => (
@@ -57,7 +58,7 @@ export function Models(): ReactElement {
           )}
           {active && (
             <Suspense fallback={<Loading />}>
-              <SinceTraining card={active.card} />
+              <SinceTraining card={activeCard ?? active.card} />
             </Suspense>
           )}
           <p>
@@ -118,6 +119,26 @@ function useModelColumns(): Column<Model>[] {
  */
 const MODELS_PER_PAGE = 10;
 
+/** The recall of a card's test, or the reason why it cannot stand for the model. */
+function Recall({ model, basis }: { model: Model<RiskCard>; basis: "random" | "controls" }): string {
+  const t = useText("analytics");
+  const { percent } = useMetricFormat();
+  const card = useCorrectedCard(model) ?? model.card;
+  const { evaluation } = card;
+  const random = evaluation?.random;
+  if (isInconclusive(card)) return t("inconclusive");
+  if (basis === "random")
+    return random && !random.metrics
+      ? t("tooFew")
+      : percent(atBudget(random?.metrics, DEFAULT_BUDGET_PERCENT)?.recall.value);
+  if (evaluation?.model_selected) return t("selectedByModel");
+  // A card without thresholds does not say whether a model selected its test cases.
+  if (random && !card.thresholds) return "–";
+  return (
+    percent(recallOf(evaluation, "pooled")) + (evaluation?.basis === "truth" ? ` (${t("sampleDeclarations")})` : "")
+  );
+}
+
 function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
@@ -127,21 +148,6 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
   const [limit, setLimit] = useState(MODELS_PER_PAGE);
   const rows = models.filter((it, index) => index < limit || it.status === "active");
   const budget = percent(DEFAULT_BUDGET_PERCENT / 100);
-  function recallOnAllControls(card: RiskCard): string {
-    const { evaluation } = card;
-    if (isInconclusive(card)) return t("inconclusive");
-    if (evaluation?.model_selected) return t("selectedByModel");
-    return (
-      percent(recallOf(evaluation, "pooled")) + (evaluation?.basis === "truth" ? ` (${t("sampleDeclarations")})` : "")
-    );
-  }
-  function recallOnRandomControls(card: RiskCard): string {
-    if (isInconclusive(card)) return t("inconclusive");
-    const { random } = card.evaluation ?? {};
-    return random && !random.metrics
-      ? t("tooFew")
-      : percent(atBudget(random?.metrics, DEFAULT_BUDGET_PERCENT)?.recall.value);
-  }
   return (
     <>
       <Table<Model<RiskCard>>
@@ -168,12 +174,12 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
           {
             title: t("foundAt", { budget, basis: "random" }),
             numeric: true,
-            text: ({ card }) => recallOnRandomControls(card),
+            cell: (it) => <Recall model={it} basis="random" />,
           },
           {
             title: t("foundAt", { budget, basis: "controls" }),
             numeric: true,
-            text: ({ card }) => recallOnAllControls(card),
+            cell: (it) => <Recall model={it} basis="controls" />,
           },
           { title: t("sinceTraining"), cell: (it) => <VerdictCell model={it} /> },
           { title: t("warnings"), numeric: true, cell: (it) => <WarningsCell model={it} /> },

@@ -8,7 +8,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useFormat, useLanguage, useText } from "../../text";
 import { ErrorNote, Note } from "../../ui/feedback";
 import { Status, type Tone } from "../../ui/marks";
-import { mergeWarnings, type Model, type Warning } from "./card";
+import { corrected, mergeWarnings, type Model, type Warning } from "./card";
 import { retryWhileBusy } from "./requests";
 import { type Review, toneOf } from "./review";
 
@@ -44,17 +44,17 @@ export const Warnings = ({ warnings, name }: { warnings: Warning[]; name: string
     <Message key={index} tone="suspended" translationKey={["warning", code]} name={name} message={message} />
   ));
 
-const ABOUT_ONE_TEST = ["missing-scores", "outdated-stand-in", "random-among-the-rest"];
+const ABOUT_ONE_TEST = ["missing-scores", "outdated-stand-in", "random-among-the-rest", "unchecked-draw"];
 
 const hasHealthCheck = (model: Model): boolean => !model.card.classifier && model.status !== "withdrawn";
 
 /** While the verdict is pending, the page polls every `ms` milliseconds, at most `requests` times. */
 const VERDICT_POLLING = { ms: 3_000, requests: 200 };
 
-function useHealth(model: Model): UseQueryResult<Schemas["ModelHealth"]> {
-  const params = { path: { id: model.id } };
+function useHealth(model: Model | undefined): UseQueryResult<Schemas["ModelHealth"]> {
+  const params = { path: { id: model?.id ?? "" } };
   return useQuery({
-    queryKey: ["model-health", model.id],
+    queryKey: ["model-health", params.path.id],
     queryFn: ({ signal }) =>
       retryWhileBusy(() => ok(api.GET("/v1/records/model/{id}/health", { params, signal })), signal),
     refetchInterval: ({ state: { data, error, dataUpdateCount } }) =>
@@ -62,9 +62,15 @@ function useHealth(model: Model): UseQueryResult<Schemas["ModelHealth"]> {
       !error &&
       dataUpdateCount < VERDICT_POLLING.requests &&
       VERDICT_POLLING.ms,
-    enabled: hasHealthCheck(model),
+    enabled: model !== undefined && hasHealthCheck(model),
     retry: false,
   });
+}
+
+/** Returns a model's card with the correction of its health check. */
+export function useCorrectedCard<C extends Model["card"]>(model: Model<C> | undefined): C | undefined {
+  const healthWarnings = useHealth(model).data?.warnings ?? [];
+  return model && corrected(model.card, healthWarnings);
 }
 
 export function ModelWarnings({ model }: { model: Model }): ReactElement {
@@ -79,7 +85,8 @@ export function ModelWarnings({ model }: { model: Model }): ReactElement {
 /** The model card's warnings, without those that the health check also reports. */
 export function CardWarnings({ model }: { model: Model }): ReactElement {
   const healthWarnings = useHealth(model).data?.warnings ?? [];
-  const warnings = mergeWarnings(healthWarnings, model.card.warnings).slice(healthWarnings.length);
+  const { warnings: cardWarnings } = corrected(model.card, healthWarnings);
+  const warnings = mergeWarnings(healthWarnings, cardWarnings).slice(healthWarnings.length);
   return <Warnings warnings={warnings} name={model.card.reference} />;
 }
 
@@ -173,7 +180,8 @@ export function VerdictCell({ model }: { model: Model }): ReactNode {
 export function WarningsCell({ model }: { model: Model }): ReactElement {
   const t = useText("analytics");
   const { data, isLoading, error } = useHealth(model);
-  const codes = mergeWarnings(data?.warnings ?? [], model.card.warnings).map((it) => it.code);
+  const healthWarnings = data?.warnings ?? [];
+  const codes = mergeWarnings(healthWarnings, corrected(model.card, healthWarnings).warnings).map((it) => it.code);
   // A warning counts as serious if the translations have a short name for it.
   const seriousCodes = codes.filter((it) => it !== data?.since_training?.verdict && t.has(`health.${it}`));
   const notes = error

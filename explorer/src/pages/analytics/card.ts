@@ -128,6 +128,13 @@ export interface RiskCard extends CommonCard {
 export const isInconclusive = ({ warnings }: { warnings: Warning[] }): boolean =>
   warnings.some((it) => it.code === "outdated-stand-in");
 
+/** Returns a card without the verdict of its test, if the node's health check says that the test is inconclusive. */
+export function corrected<C extends { warnings: Warning[] }>(card: C, healthWarnings: Warning[]): C {
+  const correction = healthWarnings.filter((it) => it.code === "outdated-stand-in");
+  const others = card.warnings.filter((it) => it.code !== "not-better-than-random");
+  return correction.length > 0 ? { ...card, warnings: mergeWarnings(correction, others) } : card;
+}
+
 /** Returns the unit in which a card counts the findings of its training data. */
 export const findingsUnit = (card: RiskCard): "rows" | "results" => (card.feature_version === 1 ? "rows" : "results");
 

@@ -155,6 +155,22 @@ fn without_exchange_rates_values_are_compared_within_one_currency() {
 }
 
 #[test]
+fn a_manifest_is_read_in_pieces_of_any_size_and_only_if_it_is_complete() {
+    let records = Vec::from_iter(POOLED.records().into_iter().take(30));
+    let manifest = cbor::encode(&Manifest { seed: [0; 32], records });
+    let read = |bytes: &[u8], size: usize| {
+        let mut reader = precinto_analytics::ManifestReader::default();
+        bytes.chunks(size).try_for_each(|piece| reader.push(piece)).ok()?;
+        Some(reader.finish().ok()?.record_count())
+    };
+    for size in [1, 7, 100, manifest.len()] {
+        assert_eq!(read(&manifest, size), Some(30));
+        assert_eq!(read(&manifest[..manifest.len() - 1], size), None);
+    }
+    assert_eq!(read(b"no manifest", 4), None);
+}
+
+#[test]
 fn health_warns_of_lost_records_and_of_new_members() {
     let manifest = cbor::encode(&Manifest { seed: [0; 32], records: POOLED.records() });
     let all = inputs(&DOCUMENTS);

@@ -148,6 +148,11 @@ fn with_few_random_controls_the_comparison_abstains_and_says_what_it_needs() {
 /// half of the fraud very well, and the challenger has only a weak sign of all. `is_draw_first`
 /// says of each day whether the random controls come from all declarations.
 fn compare_with_a_broad_challenger(is_draw_first: fn(u32) -> bool) -> Review {
+    compare_with_selections(is_draw_first, None)
+}
+
+/// Like [`compare_with_a_broad_challenger`], but the model's selections have `replacement`.
+fn compare_with_selections(is_draw_first: fn(u32) -> bool, replacement: Option<&Value>) -> Review {
     let mut generator = Generator(4);
     let mut history = History::default();
     let mut scores = BTreeMap::new();
@@ -162,7 +167,11 @@ fn compare_with_a_broad_challenger(is_draw_first: fn(u32) -> bool) -> Review {
             let is_random = generator.uniform() < 0.05 && (rank >= 10 || is_draw_first(day));
             if is_random || rank < 10 {
                 let selection = (if is_random { "random" } else { "model" }, "old/1", score);
-                let input = input(OWN, &control(day * 200 + rank, day, is_irregular, selection));
+                let mut control = control(day * 200 + rank, day, is_irregular, selection);
+                if let Some(selection) = replacement.filter(|_| !is_random) {
+                    control["selection"] = selection.clone();
+                }
+                let input = input(OWN, &control);
                 let (record, result) = input.history_entry();
                 history.insert(record, result.clone());
                 scores.insert(record, generator.score(AUC_70, is_irregular));
@@ -201,6 +210,20 @@ fn random_controls_that_were_drawn_among_the_rest_are_no_fair_cases() {
     assert!(corrected.from.starts_with("2025-04"), "{}", corrected.from);
     assert!(warns(&corrected.warnings) && !warns(&corrected.models[1].judgement.warnings));
     assert!(corrected.difference.unwrap().auc.value.0 < 0.0);
+}
+
+#[test]
+fn a_model_with_scores_only_for_the_random_controls_is_not_compared_on_an_unchecked_draw() {
+    for selection in [
+        json!({"reason": "model", "model": "old/1"}),
+        json!({"reason": "model", "model": "national/9"}),
+        json!({"reason": "model"}),
+        json!({"reason": "risk-rule"}),
+    ] {
+        let review = compare_with_selections(|_| false, Some(&selection));
+        assert_eq!((review.cases, review.difference), (0, None), "{selection}");
+        assert!(review.warnings.iter().any(|it| it.code == "unchecked-draw"), "{selection}");
+    }
 }
 
 /// Returns 400 random controls of one day, of which a fifth are irregular.

@@ -218,6 +218,10 @@ fn an_outdated_stand_in_decides_nothing_against_a_retrained_model() {
     assert!(new_auc > old_auc + 0.15, "{new_auc} {old_auc}");
     assert_eq!(codes(new.card.warnings.clone()), [OUTDATED_STAND_IN]);
     assert!(new.card.evaluation.as_ref().unwrap().model_selected > 200);
+    let mut released = old.card.for_earlier_schema().unwrap();
+    assert!(released.listed_evaluation().is_some());
+    released.evaluation.as_mut().unwrap().random.as_mut().unwrap().metrics = None;
+    assert_eq!(released.listed_evaluation(), None, "a model may have selected its test cases");
 
     let declarations = Vec::from_iter((0..4_000).map(|_| administration.declare()));
     let scores = administration.score(&new.model, &declarations);
@@ -272,7 +276,21 @@ fn a_card_has_no_figures_at_the_border_from_a_draw_among_the_rest() {
         file: old.file.clone(),
         model: Model::read(&old.file).unwrap(),
     };
-    assert_eq!(administration.compare([&unused, &old]).models[0].judgement.recent.cases, 0);
+    let named = administration.compare([&unused, &old]);
+    assert_eq!(named.models[0].judgement.recent.cases, 0);
+    // The selections need not name the model that made them.
+    for document in &mut administration.documents {
+        if document["selection"]["reason"] == "model" {
+            document["selection"] = json!({"reason": "risk-rule"});
+        }
+        let input = input(OWN, document);
+        let (record, result) = input.history_entry();
+        administration.history.insert(record, result.clone());
+    }
+    let unnamed = administration.compare([&unused, &old]);
+    assert_eq!(codes(unnamed.warnings), codes(named.warnings));
+    assert_eq!((unnamed.cases, unnamed.difference), (0, None));
+    assert_eq!(unnamed.models[1].judgement.verdict, Verdict::TooFewCases);
 }
 
 /// The outcome of one seed.

@@ -3,8 +3,8 @@
 
 use std::fs;
 
-use precinto_client::types::{ResultsQuery, TrainingResult};
-use precinto_cluster_tests::{Network, PATIENCE, eventually};
+use precinto_client::types::{BatchMode, ResultsQuery, TrainingResult};
+use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually};
 use precinto_protocol::aeo::Date;
 use serde_json::{Value, json};
 
@@ -99,8 +99,27 @@ pub(crate) async fn the_node_notices_that_its_active_model_has_stopped_working(n
             && !notices.contains("not-better-than-random"),
         "{notices}"
     );
-    at_peru(network, "--account supervisor model retire risk/2");
+    the_node_corrects_the_card_of_an_earlier_release(network).await;
     an_external_model_is_tested_at_its_registration_and_watched_in_use(network).await;
+}
+
+async fn the_node_corrects_the_card_of_an_earlier_release(network: &Network) {
+    let mut card = at_peru(network, "model show risk/2")["card"].take();
+    card.as_object_mut().unwrap().remove("thresholds");
+    card["reference"] = "released/1".into();
+    card["warnings"] = json!([{"code": "not-better-than-random", "message": "It is useless."}]);
+    let card = [serde_json::value::to_raw_value(&card).unwrap()];
+    let analyst = network.node(NODE).client("analyst");
+    analyst.file_records("model", &card, BatchMode::Strict, Some(WAIT)).await.unwrap();
+    for command in ["model show released/1", "model list", "model activate released/1"] {
+        let line = format!("--at pe-sunat --account supervisor {command}");
+        let output = run(network, &Vec::from_iter(line.split(' ')));
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        let text = String::from_iter(text.lines().filter(|it| !it.trim().starts_with("risk/")));
+        assert!(text.contains("outdated-stand-in"), "{text}");
+        assert!(!text.contains("not-better-than-random"), "{text}");
+    }
+    at_peru(network, "--account supervisor model retire released/1");
 }
 
 async fn an_external_model_is_tested_at_its_registration_and_watched_in_use(network: &Network) {

@@ -3,7 +3,7 @@
 use anyhow::ensure;
 use clap::Args;
 use precinto_analytics::{
-    AMONG_THE_REST, Controls, OUTDATED_STAND_IN, Review, ReviewedModel,
+    AMONG_THE_REST, Controls, OUTDATED_STAND_IN, Review, ReviewedModel, UNCHECKED_DRAW,
     card::{Estimate, Method, Warning},
 };
 use precinto_client::{Client, types::EvaluationOptions};
@@ -122,7 +122,7 @@ pub(super) fn describe_cases(review: &Review) -> String {
     match left_out {
         0 => tested,
         _ => format!(
-            "{tested} Left out: {left_out} controls that were not drawn among all declarations while a model was in use."
+            "{tested} Left out: {left_out} controls that are not known to be drawn among all declarations while a model was in use."
         ),
     }
 }
@@ -141,7 +141,8 @@ fn holdout_note(model: &ReviewedModel) -> Option<String> {
 
 /// Returns the warnings that explain why a comparison abstains.
 fn obstacles(review: &Review) -> impl Iterator<Item = &Warning> {
-    let is_obstacle = |it: &&Warning| [OUTDATED_STAND_IN, AMONG_THE_REST].contains(&&*it.code);
+    let is_obstacle =
+        |it: &&Warning| [OUTDATED_STAND_IN, AMONG_THE_REST, UNCHECKED_DRAW].contains(&&*it.code);
     review.warnings.iter().filter(is_obstacle).filter(|_| review.difference.is_none())
 }
 

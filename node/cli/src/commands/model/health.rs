@@ -1,6 +1,6 @@
 //! The node's warnings about a model's performance and its training data.
 
-use precinto_analytics::classifier::AnyCard;
+use precinto_analytics::{OUTDATED_STAND_IN, card::Warning, classifier::AnyCard};
 use precinto_client::{
     Client,
     types::{ModelHealth, ModelStanding, ModelWarning},
@@ -29,6 +29,18 @@ pub(crate) async fn fetch(
         }
         Err(error) => Err(error.into()),
     }
+}
+
+/// Returns a card as people should read it: without the verdict of its test, if the node says that
+/// the test is inconclusive.
+pub(super) fn corrected(card: &AnyCard, health: Option<&ModelHealth>) -> AnyCard {
+    let mut card = card.clone();
+    let correction =
+        health.and_then(|it| it.warnings.iter().find(|it| it.code == OUTDATED_STAND_IN));
+    if let (AnyCard::Risk(card), Some(warning)) = (&mut card, correction) {
+        card.mark_inconclusive(Warning::new(OUTDATED_STAND_IN, &warning.message));
+    }
+    card
 }
 
 /// Prints warnings on standard error.

@@ -47,6 +47,7 @@ pub(super) async fn run(client: &Client, json: bool) -> anyhow::Result<()> {
         "WARNINGS",
     ]);
     for ListEntry { model: RegisteredModel { status, card, .. }, health } in entries {
+        let card = health::corrected(&card, health.as_ref());
         let (kind, data, members, auc) = match &card {
             AnyCard::Risk(card) => {
                 let sources = &card.data.sources;
@@ -57,7 +58,7 @@ pub(super) async fn run(client: &Client, json: bool) -> anyhow::Result<()> {
                     "risk",
                     format!("{results} results{window}"),
                     members,
-                    tested_auc(card.conclusive_evaluation()),
+                    tested_auc(card.listed_evaluation()),
                 )
             }
             AnyCard::Classifier(card) => {

@@ -20,7 +20,7 @@ mod show;
 pub(crate) mod table;
 pub(crate) mod trace;
 mod train;
-mod used;
+pub(crate) mod used;
 pub(crate) mod window;
 
 use std::path::Path;

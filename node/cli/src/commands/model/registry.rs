@@ -391,7 +391,8 @@ pub(super) async fn activate(
     }
     let is_health_warning =
         |code: &str| health.iter().flat_map(|it| &it.warnings).any(|it| it.code == code);
-    for warning in model.card.warnings().iter().filter(|it| !is_health_warning(&it.code)) {
+    let card = health::corrected(&model.card, health.as_ref());
+    for warning in card.warnings().iter().filter(|it| !is_health_warning(&it.code)) {
         output::notice(format_args!("warning: {} [{}]", warning.message, warning.code));
     }
     // Compare the model with the previously active one only after the activation. A supervisor who

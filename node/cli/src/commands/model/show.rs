@@ -102,6 +102,7 @@ impl Show {
             };
             write_file(path, &proof::fetch(client, subject).await?.encode())?;
         }
+        let card = health::corrected(&model.card, lifecycle.health.as_ref());
         if json {
             #[derive(Serialize)]
             struct ModelView<'a> {
@@ -112,7 +113,7 @@ impl Show {
             }
             output::json(&ModelView { model: &model, lifecycle: &lifecycle });
         } else {
-            match &model.card {
+            match &card {
                 AnyCard::Risk(card) => card::print(card, &model.status),
                 AnyCard::Classifier(card) => classifier::print(card, &model.status),
                 AnyCard::External(card) => super::external::print(card, &model.status),
@@ -132,9 +133,13 @@ impl Show {
             {
                 output::line(format_args!("Since training: {}", assessment.summary));
             }
-            lifecycle.health.iter().for_each(|it| health::warn(&it.warnings));
+            let mut warnings =
+                lifecycle.health.as_ref().map_or(Vec::new(), |it| it.warnings.clone());
+            // The card above already has this warning.
+            warnings.retain(|it| it.code != precinto_analytics::OUTDATED_STAND_IN);
+            health::warn(&warnings);
         }
-        match (&self.report, &model.card) {
+        match (&self.report, &card) {
             (Some(path), AnyCard::Risk(card)) => {
                 report::write(path, card, &model.status, Some(&lifecycle))
             }

@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     data::{self, Query, TRAINING_RESULTS},
-    window::WindowOption,
+    window::{WindowOption, months_from},
     write_file,
 };
 use crate::{
@@ -110,11 +110,10 @@ pub(super) async fn write(client: &Client, options: WriteTable, json: bool) -> a
     );
     let coverage = TRAINING_RESULTS.wait(client, options.incomplete).await?;
     let today = data::today()?;
-    let read = async |months| {
-        let query = Query::new(ResultsQuery { export: true, ..ResultsQuery::default() }, months);
-        data::read(client, query, Some(&coverage), json).await
-    };
-    let (window, mut inputs) = options.window.read(today, &coverage, read).await?;
+    let window = options.window.get(&coverage);
+    let months = months_from(window.first_month(today));
+    let query = Query::new(ResultsQuery { export: true, ..ResultsQuery::default() }, months);
+    let mut inputs = data::read(client, query, Some(&coverage), json).await?;
     data::backdate(&mut inputs);
     let training_set = data::training_set(client, (window, inputs), &[], usize::MAX).await?;
     let used_agreements = coverage.sources.iter().map(|it| (it.member.as_str(), &it.agreement));

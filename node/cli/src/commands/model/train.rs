@@ -2,7 +2,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    ops::RangeInclusive,
     path::{Path, PathBuf},
 };
 
@@ -10,7 +9,7 @@ use anyhow::Context;
 use clap::{Args, builder::RangedU64ValueParser};
 use precinto_analytics::{
     Consignment, ControlResult, MAX_DEPTH, MAX_ROWS, MAX_TREES, Parameters, TrainingError,
-    TrainingOutput, card::Warning,
+    TrainingOutput, Window, card::Warning,
 };
 use precinto_client::{Client, types::ResultsQuery};
 use precinto_protocol::{aeo::Date, proof::trace::Manifest, records::Month};
@@ -114,16 +113,13 @@ impl Train {
         let truth = self.truth.as_deref().map(|it| read_truth(it, &member)).transpose()?;
         let coverage = TRAINING_RESULTS.wait(client, self.incomplete).await?;
         let last_day = self.until.map_or_else(data::today, Ok)?;
-        let read = async |months: RangeInclusive<Month>| {
-            // Later months must not count towards the size of the default window. A model without a
-            // window needs them, to recognize an import of past results.
-            let is_cut = self.until.is_some() && *months.start() > Month(0);
-            let last_month =
-                if is_cut { Month::of(last_day).min(*months.end()) } else { *months.end() };
-            let query = Query::new(ResultsQuery::default(), *months.start()..=last_month);
-            data::read(client, query, Some(&coverage), json).await
-        };
-        let (window, mut inputs) = self.window.read(last_day, &coverage, read).await?;
+        let window = self.window.get(&coverage);
+        // A model without a window needs the later months, to recognize an import of past results.
+        let last_day_read = self.until.filter(|_| window != Window::All);
+        let months =
+            window.first_month(last_day)..=last_day_read.map_or(Month(u32::MAX), Month::of);
+        let query = Query::new(ResultsQuery::default(), months);
+        let mut inputs = data::read(client, query, Some(&coverage), json).await?;
         data::backdate(&mut inputs);
         // A result has two dates: the UTC date on which it became known, and the local date of its
         // control. Use the later of the two. That is usually the first, but in a time zone ahead of

@@ -1,5 +1,7 @@
 //! The risk models that the member uses or has used, on which the test of a new model depends.
 
+use std::collections::BTreeSet;
+
 use precinto_analytics::{
     Candidate, ModelDescription, TrainingSet, card::Card, classifier::AnyCard,
 };
@@ -13,10 +15,10 @@ use crate::{exit::Failure, output};
 const MAX_SELECTORS: usize = 3;
 
 /// The active and the retired models, the newest first.
-pub(super) struct UsedModels(Vec<RegisteredModel>);
+pub(crate) struct UsedModels(Vec<RegisteredModel>);
 
 impl UsedModels {
-    pub(super) async fn fetch(client: &Client) -> anyhow::Result<UsedModels> {
+    pub(crate) async fn fetch(client: &Client) -> anyhow::Result<UsedModels> {
         let mut models = match registry::fetch_all(client).await {
             // A `Failure` means that the network has no registry.
             Err(error) if error.is::<Failure>() => Vec::new(),
@@ -44,8 +46,21 @@ impl UsedModels {
         client: &Client,
         set: TrainingSet,
     ) -> anyhow::Result<TrainingSet> {
-        let names = set.selecting_models();
-        let named = self.with_cards().filter(|(_, card)| names.contains(&card.reference));
+        let selectors = self.selectors(client, &set.selecting_models()).await?;
+        Ok(set.with_selectors(selectors))
+    }
+
+    /// Loads the models with these `names`. The active model stands in for an unknown one.
+    pub(crate) async fn selectors(
+        &self,
+        client: &Client,
+        names: &BTreeSet<Option<String>>,
+    ) -> anyhow::Result<Vec<Candidate>> {
+        let is_named = |card: &Card| names.contains(&Some(card.reference.clone()));
+        let has_unknown = self.with_cards().filter(|it| is_named(it.1)).count() < names.len();
+        let named = self.with_cards().filter(|(model, card)| {
+            is_named(card) || has_unknown && model.status == ModelStatus::Active.name()
+        });
         let mut selectors: Vec<Candidate> = Vec::new();
         for (model, card) in named.take(MAX_SELECTORS) {
             // A lost file must not prevent the training that replaces its model.
@@ -59,6 +74,6 @@ impl UsedModels {
                 )),
             }
         }
-        Ok(set.with_selectors(selectors))
+        Ok(selectors)
     }
 }

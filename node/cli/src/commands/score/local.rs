@@ -8,7 +8,7 @@ use precinto_analytics::{
     VANISHED_FIELDS, Window,
     card::{Card, Warning},
     classifier::AnyCard,
-    review,
+    review, selecting_models,
 };
 use precinto_client::{
     Client,
@@ -22,6 +22,7 @@ use super::{
     outcome::{Outcome, to_fault},
 };
 use crate::{
+    commands::model::used::UsedModels,
     commands::{
         model::{data, evaluate, health, read_model, registry, table},
         record::documents::Document,
@@ -122,11 +123,16 @@ impl ScoreArgs {
             let days = consignments.iter().map(|it| it.day());
             let period = Period { from: days.clone().min(), until: days.max() };
             let results: Vec<_> = inputs.iter().map(|it| it.result.clone()).collect();
-            let models = [Candidate::BuiltIn(Box::new(model), card.map(Box::new))];
+            let own = inputs.iter().filter(|it| it.record.owner == member).map(|it| &it.result);
+            let names = selecting_models(own);
+            let mut models = vec![Candidate::BuiltIn(Box::new(model), card.map(Box::new))];
+            if names.iter().any(|it| it.as_deref() != Some(models[0].name())) {
+                models.extend(UsedModels::fetch(client).await?.selectors(client, &names).await?);
+            }
             let review = review(
                 &member,
                 (&results, first_month, &tables_and_aliases),
-                (&models, &models),
+                (&models[..1], &models),
                 (period, today),
             );
             notices = evaluate::summary(&review);

@@ -9,7 +9,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_analytics::{Health, MissingRecords, TrainingRecords, Window};
+use precinto_analytics::{Health, ManifestReader, MissingRecords, TrainingRecords, Window};
 use precinto_ports::{NodeError, codes};
 use precinto_protocol::records::RecordId;
 use tokio::sync::Mutex as AsyncMutex;
@@ -18,7 +18,6 @@ use super::{
     models::Models,
     rates::{Rates, today},
 };
-use crate::node::owner;
 
 /// Maximum size of a manifest that is read, in bytes: about sixteen million records.
 pub(super) const MAX_MANIFEST_BYTES: u64 = 1 << 30;
@@ -119,11 +118,11 @@ impl Lineages {
             let _guard = load_lock;
             let lineage = async {
                 let card = this.models.card(&record, &commitment)?;
-                let file =
-                    this.models.read_file(&record, card.manifest(), MAX_MANIFEST_BYTES).await?;
-                let decode = move || TrainingRecords::read(&file);
-                let trained_on =
-                    owner::blocking(decode).await.map_err(|error| unreadable(id, &error))?;
+                let mut reader = ManifestReader::default();
+                let read = |chunk: &[u8]| reader.push(chunk).map_err(|it| unreadable(id, &it));
+                let file = (card.manifest(), MAX_MANIFEST_BYTES);
+                this.models.read_chunks(&record, file, read).await?;
+                let trained_on = reader.finish().map_err(|error| unreadable(id, &error))?;
                 Ok(Arc::new(Lineage { trained_on, last_comparison: Mutex::default() }))
             };
             let lineage = lineage.await;

@@ -30,7 +30,7 @@ use std::{
 
 use parking_lot::Mutex;
 use precinto_analytics::{
-    Consignment, DEFAULT_WINDOW_RESULTS, DriftMonitor, Health, HitRate, Window,
+    Consignment, DriftMonitor, Health, HitRate, MANY_RESULTS, Window,
     card::{Card, Warning},
     classifier::AnyCard,
 };
@@ -226,7 +226,7 @@ impl Analytics {
         };
         if let Some(active) = active.filter(|_| self.windows.covering(window).is_none()) {
             let rates = self.current_rates(active).await?;
-            if rates.aged.len() >= DEFAULT_WINDOW_RESULTS {
+            if rates.aged.len() >= MANY_RESULTS {
                 return Ok(rates);
             }
         }
@@ -247,6 +247,9 @@ impl Analytics {
         let rates_version = (rates.window >= window).then(|| RatesVersion::of(&rates));
         drop(rates);
         health.warnings.extend(self.drift.vanished_fields().filter(|it| it.0 == id).map(|it| it.1));
+        if let EvaluableModel::BuiltIn(loaded) = &model {
+            health.warnings.extend(loaded.correction.clone());
+        }
         let report = match rates_version {
             Some(version) => self.verdict(&model, &version).await,
             None => untested_report(&model),

@@ -1,11 +1,14 @@
 //! Loading the member's registered models from the vault.
 
-use std::{collections::VecDeque, sync::Arc};
+use std::{
+    collections::{BTreeSet, VecDeque},
+    sync::Arc,
+};
 
 use parking_lot::Mutex;
 use precinto_analytics::{
     MAX_MODEL_BYTES, Model, WINDOW_FEATURE_VERSION, Window,
-    card::{Card, Evaluation, File},
+    card::{Card, Evaluation, File, Warning},
     classifier::AnyCard,
 };
 use precinto_exchange::CHUNK_BYTES;
@@ -14,9 +17,10 @@ use precinto_protocol::{
     aeo::Date,
     agreements::RecordRef,
     hash::{Hash, sha256},
-    records::RecordId,
+    records::{ModelStatus, RecordId},
 };
-use precinto_records::RecordType;
+use precinto_records::{Facts, RecordType};
+use sha2::{Digest, Sha256};
 use tokio::sync::Mutex as AsyncMutex;
 
 use super::external::ExternalModel;
@@ -28,13 +32,21 @@ use crate::node::{
 /// Number of models kept in memory: the active one, and a few that are being compared with it.
 const MAX_CACHED: usize = 4;
 
+/// The member's active and retired models, each with the commitment of its card.
+type UsedModels = BTreeSet<(RecordId, Hash)>;
+
 /// A model that is ready to score.
 pub(super) struct LoadedModel {
     /// Commitment of the model's card.
     pub(super) commitment: Hash,
     pub(super) record: RecordRef,
+    /// The card, with the `correction`.
     pub(super) card: Card,
-    pub(super) model: Model,
+    /// The warning that the card's test is inconclusive, if the stored card lacks it.
+    pub(super) correction: Option<Warning>,
+    /// The used models with which the card was compared.
+    used: UsedModels,
+    pub(super) model: Arc<Model>,
 }
 
 /// A model that the node can evaluate.
@@ -59,7 +71,9 @@ impl EvaluableModel {
     /// Returns a digest of everything that an evaluation needs to know about the model.
     pub(super) fn digest(&self) -> Hash {
         match self {
-            EvaluableModel::BuiltIn(model) => model.commitment,
+            EvaluableModel::BuiltIn(model) => {
+                sha256(&[&model.commitment.0, &[model.correction.is_some().into()]])
+            }
             EvaluableModel::External(model) => model.commitment,
             EvaluableModel::Unregistered { unseen_from } => sha256(&[&unseen_from.0.to_le_bytes()]),
         }
@@ -121,13 +135,14 @@ impl Models {
         name: &str,
     ) -> Result<Arc<LoadedModel>, NodeError> {
         let (record, commitment) = self.locate(id, name)?;
-        let cached = || self.cache.lock().iter().find(|it| it.commitment == commitment).cloned();
-        if let Some(loaded) = cached() {
+        let used = self.used()?;
+        let cached = || self.cached(&commitment, &used);
+        if let Some(loaded) = cached()? {
             return Ok(loaded);
         }
         // Another request may load the model during this wait, so check the cache again after it.
         let load_lock = self.load_lock.clone().lock_owned().await;
-        if let Some(loaded) = cached() {
+        if let Some(loaded) = cached()? {
             return Ok(loaded);
         }
         // The load continues if its request is cancelled. Otherwise, a client with a short timeout
@@ -135,7 +150,8 @@ impl Models {
         let this = self.clone();
         let load_task = tokio::spawn(async move {
             let _guard = load_lock;
-            let loaded = Arc::new(this.read(record, commitment).await?);
+            let model = Arc::new(this.read(&record, &commitment).await?);
+            let loaded = Arc::new(this.with_card((record, commitment), model, &used)?);
             let mut cache = this.cache.lock();
             cache.push_front(loaded.clone());
             cache.truncate(MAX_CACHED);
@@ -146,7 +162,66 @@ impl Models {
         })?
     }
 
-    async fn read(&self, record: RecordRef, commitment: Hash) -> Result<LoadedModel, NodeError> {
+    fn used(&self) -> Result<UsedModels, NodeError> {
+        let mut used = BTreeSet::new();
+        let ledger = LedgerState::newest(&self.exchange.ledger)?;
+        ledger.each_record(RecordType::Model, &self.exchange.member, |version| {
+            let is_used =
+                matches!(&version.facts, Facts::Model(it) if it.status != ModelStatus::Candidate);
+            used.extend(
+                (is_used && version.withdrawn.is_none())
+                    .then_some((version.id, version.commitment)),
+            );
+            Ok(())
+        })?;
+        Ok(used)
+    }
+
+    /// Returns a model from the cache. Compares its card again if the used models have changed.
+    fn cached(
+        &self,
+        commitment: &Hash,
+        used: &UsedModels,
+    ) -> Result<Option<Arc<LoadedModel>>, NodeError> {
+        let mut cache = self.cache.lock();
+        let Some(loaded) = cache.iter_mut().find(|it| it.commitment == *commitment) else {
+            return Ok(None);
+        };
+        if loaded.used != *used {
+            let version = (loaded.record.clone(), *commitment);
+            *loaded = Arc::new(self.with_card(version, loaded.model.clone(), used)?);
+        }
+        Ok(Some(loaded.clone()))
+    }
+
+    /// Joins a model with its card. The card's test may be inconclusive although the card does not
+    /// say so, because an earlier release or another client wrote it.
+    fn with_card(
+        &self,
+        (record, commitment): (RecordRef, Hash),
+        model: Arc<Model>,
+        used: &UsedModels,
+    ) -> Result<LoadedModel, NodeError> {
+        let mut card = self.risk_card(&record, &commitment)?;
+        let was_conclusive = card.conclusive_evaluation().is_some();
+        // A card that is lost or has not arrived must not prevent scoring with another model.
+        let mut compared = BTreeSet::new();
+        let mut cards = Vec::new();
+        for &(id, commitment) in used {
+            let used_card = self.risk_card(&RecordRef { id, ..record.clone() }, &commitment);
+            if !used_card.as_ref().is_err_and(|error| error.retryable) {
+                compared.insert((id, commitment));
+            }
+            cards.extend(used_card);
+        }
+        card.compare_with_used(&cards);
+        let is_corrected = was_conclusive && card.conclusive_evaluation().is_none();
+        let correction = is_corrected.then(|| card.warnings[0].clone());
+        Ok(LoadedModel { commitment, record, card, correction, used: compared, model })
+    }
+
+    /// Returns the card of a model, and fails unless that is a built-in risk model.
+    fn risk_card(&self, record: &RecordRef, commitment: &Hash) -> Result<Card, NodeError> {
         let refuse = |name: &str, kind: &str, hint: &str| {
             let message =
                 format!("model {name} is {kind}: it cannot score declarations or be activated");
@@ -155,30 +230,32 @@ impl Models {
                 ..NodeError::new(codes::INVALID_MODEL, message)
             })
         };
-        let card = match self.card(&record, &commitment)? {
-            AnyCard::Risk(card) => *card,
+        match self.card(record, commitment)? {
+            AnyCard::Risk(card) => Ok(*card),
             AnyCard::Classifier(card) => {
                 let hint = "Specify a risk model. A classifier needs no activation: download its \
                             weights with `precinto model show NAME --model-file FILE`.";
-                return refuse(&card.reference, "an image classifier", hint);
+                refuse(&card.reference, "an image classifier", hint)
             }
             AnyCard::External(card) => {
                 let hint = "Your own system runs an external model. A supervisor approves it with `precinto model approve`.";
-                return refuse(&card.reference, "an external model", hint);
+                refuse(&card.reference, "an external model", hint)
             }
-        };
+        }
+    }
+
+    async fn read(&self, record: &RecordRef, commitment: &Hash) -> Result<Model, NodeError> {
+        let card = self.risk_card(record, commitment)?;
         let version = card.feature_version;
         if version > WINDOW_FEATURE_VERSION {
             let problem = format!(
                 "the model needs feature version {version}, but this node has version {WINDOW_FEATURE_VERSION}"
             );
-            return Err(invalid(&record, &problem));
+            return Err(invalid(record, &problem));
         }
-        let file = self.read_file(&record, &card.file, MAX_MODEL_BYTES as u64).await?;
+        let file = self.read_file(record, &card.file, MAX_MODEL_BYTES as u64).await?;
         let model = owner::blocking(move || Model::read(&file)).await;
-        let model =
-            model.and_then(|it| it.with_card(&card)).map_err(|error| invalid(&record, &error))?;
-        Ok(LoadedModel { commitment, record, card, model })
+        model.and_then(|it| it.with_card(&card)).map_err(|error| invalid(record, &error))
     }
 
     /// Returns the card of a model.
@@ -226,21 +303,40 @@ impl Models {
         listed_file: &File,
         max_bytes: u64,
     ) -> Result<Vec<u8>, NodeError> {
+        let mut file = Vec::with_capacity(listed_file.bytes.min(max_bytes) as usize);
+        let append = |chunk: &[u8]| {
+            file.extend(chunk);
+            Ok(())
+        };
+        self.read_chunks(record, (listed_file, max_bytes), append).await?;
+        Ok(file)
+    }
+
+    /// Like [`Self::read_file`], but passes each chunk to `consume`. The chunks are valid only if
+    /// the call succeeds.
+    pub(super) async fn read_chunks(
+        &self,
+        record: &RecordRef,
+        (listed_file, max_bytes): (&File, u64),
+        mut consume: impl FnMut(&[u8]) -> Result<(), NodeError>,
+    ) -> Result<(), NodeError> {
         if listed_file.bytes > max_bytes {
             return Err(invalid(record, &format!("a file of the model exceeds {max_bytes} bytes")));
         }
         let digest: Hash = listed_file.sha256.parse().map_err(|error| invalid(record, &error))?;
-        let mut file = Vec::with_capacity(listed_file.bytes as usize);
+        let mut hasher = Sha256::new();
         for index in 0..listed_file.bytes.div_ceil(CHUNK_BYTES as u64) as u32 {
-            file.extend(self.exchange.read_or_fetch_chunk(record.clone(), digest, index).await?);
+            let chunk = self.exchange.read_or_fetch_chunk(record.clone(), digest, index).await?;
+            hasher.update(&chunk);
+            consume(&chunk)?;
         }
-        if sha256(&[&file]) != digest {
+        if hasher.finalize()[..] != digest.0 {
             return Err(invalid(
                 record,
                 &"a file of the model does not match the digest on its card",
             ));
         }
-        Ok(file)
+        Ok(())
     }
 }
 

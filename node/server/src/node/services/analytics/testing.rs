@@ -16,7 +16,7 @@ use precinto_protocol::hash::Hash;
 use serde_json::Value;
 
 use super::{
-    Analytics, WAIT_TIMEOUT,
+    Analytics, WAIT_TIMEOUT, active_model,
     approved::RecordCounts,
     evaluations::{EvaluationJob, Freshness, LatestOutcome, Outcome, RatesVersion},
     external,
@@ -94,7 +94,8 @@ impl Analytics {
         review.map(Arc::new).map_err(|cause| NodeError::new(codes::INTERNAL, cause))
     }
 
-    /// Returns the newest built-in models that have selected controls, other than those of `job`.
+    /// Returns the active model and the newest built-in models that have selected controls, other
+    /// than those of `job`. The active model's selections may have been filed without its name.
     async fn selectors(
         &self,
         job: &EvaluationJob,
@@ -109,6 +110,11 @@ impl Analytics {
         let mut names = Vec::from_iter(own.filter_map(|(_, rate)| rate.model.clone()));
         drop(rates);
         let mut seen = BTreeSet::from_iter(job.models.iter().map(|it| it.name().to_owned()));
+        if let Ok(id) = active_model(&self.exchange)
+            && let Ok(active) = self.models.load(id, &id.to_string()).await
+        {
+            names.push(active.card.reference.clone());
+        }
         names.reverse();
         names.retain(|name| seen.insert(name.clone()));
         let keys = self.exchange.id_keys().await?;
