@@ -11,6 +11,7 @@ use crate::{
     },
     labels::LabelTableName,
     matching::{Annotation, FINAL_PREFIX, authors, entries, is_final, stated_annotator_count},
+    proposals::edit_answers,
 };
 
 /// An adjudicator's decision on a scan.
@@ -50,6 +51,10 @@ pub enum Ruling<'a> {
 /// If fewer than two other people have annotated the scan, or the decision is incomplete or
 /// contradictory.
 pub fn adjudicate(source: &Value, decision: &Decision<'_>) -> Result<Value, EditError> {
+    edit_answers(source, |answered| with_decision(answered, decision))
+}
+
+fn with_decision(source: &Value, decision: &Decision<'_>) -> Result<Value, EditError> {
     let mut other_annotators = authors(source);
     let total_count = other_annotators.len().max(stated_annotator_count(source));
     let other_count = total_count - usize::from(other_annotators.remove(decision.adjudicator));

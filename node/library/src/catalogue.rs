@@ -5,11 +5,15 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
     str::FromStr,
+    sync::Arc,
 };
 
-use precinto_protocol::records::{
-    RecordId, Version,
-    reference::{Annotation, Modality, Nature},
+use precinto_protocol::{
+    hash::{Hash, sha256},
+    records::{
+        RecordId, Version,
+        reference::{Annotation, Modality, Nature},
+    },
 };
 use precinto_records::{Facts, parse_time};
 use serde::Serialize;
@@ -17,10 +21,14 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use crate::{
+    findings::{ScanCargo, ScanResults},
     labels::{LabelTables, Labelling},
     matching::{Matching, entries},
+    practice,
+    proposals::split,
     report::{NO_THREAT, UNKNOWN_THREAT},
     review::{ReviewState, ScanReview},
+    scores::{ScanScore, ScanScores, images_key},
 };
 
 /// The image that represents a scan in the gallery.
@@ -68,6 +76,13 @@ pub struct ScanOutline {
     /// Whether the scan is known to show no threat. If this is `false` and `threats` is empty, the
     /// scan's content is unknown.
     pub clean: bool,
+    /// Whether a control of the cargo found something that images can show, and no person has
+    /// linked or dismissed that result.
+    pub open_finding: bool,
+    /// Number of shapes that programs have proposed.
+    pub proposals: usize,
+    /// A classifier's score of the member's own scan.
+    pub score: Option<ScanScore>,
     /// Maker and model of the scanner.
     pub scanner: Option<String>,
     /// Labels of the annotations that were not rejected. If the member's own table lacks a code or
@@ -84,6 +99,11 @@ pub struct ScanOutline {
 }
 
 impl ScanOutline {
+    /// An adjudicated scan does not qualify: its adjudicator has decided that nothing is visible.
+    fn has_unmarked_threat(&self) -> bool {
+        self.review == ReviewState::Reviewed && self.labels.is_empty() && !self.threats.is_empty()
+    }
+
     /// Returns the scan's threat categories for counting and filtering. A scan without any gets
     /// `none` if it is clean, and `unknown` otherwise.
     pub(crate) fn threat_names(&self) -> Vec<&'static str> {
@@ -98,7 +118,7 @@ impl ScanOutline {
 /// A page of the gallery.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct ScanPage {
-    /// The scans, the newest capture first.
+    /// The scans, by default the newest capture first.
     pub scans: Vec<ScanOutline>,
     /// Number of matching scans on all pages.
     pub total: u64,
@@ -131,9 +151,41 @@ pub struct ScanFilter {
     pub annotated_by: Option<(String, bool)>,
     /// Id of the linked control result.
     pub control_result: Option<RecordId>,
+    /// The beginning of an HS code of the scan or of one of its control results.
+    pub hs: Option<String>,
+    /// Whether the scan has an open finding.
+    pub open_finding: Option<bool>,
+    /// Whether the scan states a threat, although its review found no object.
+    pub unmarked_threat: Option<bool>,
+    /// The order of the scans.
+    pub order: ScanOrder,
+    /// The scores for the outlines and for [`ScanOrder::Score`].
+    pub scores: Arc<ScanScores>,
+}
+
+/// The order of a list of scans.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum ScanOrder {
+    /// The newest capture first.
+    #[default]
+    Captured,
+    /// The highest score first, and then the scans without a score.
+    Score,
+    /// A draw for practice with this seed. It has only one page.
+    Practice(u64),
 }
 
 impl ScanFilter {
+    fn score_of(&self, key: &ScanKey, scan: &Scan) -> Option<&ScanScore> {
+        self.scores.get(&key.member, key.id, &scan.images_key)
+    }
+
+    /// Returns the position of a scan in the order of the scores.
+    fn key_by_score(&self, key: &ScanKey, scan: &Scan) -> ScanKey {
+        let rank = self.score_of(key, scan).map_or(0, |it| (it.value * 1e6).round() as u64 + 1);
+        ScanKey { rank: Reverse(rank), ..key.clone() }
+    }
+
     fn matches(&self, scan: &Scan, tables: &LabelTables) -> bool {
         let outline = &scan.outline;
         let has_label = |text: &String| {
@@ -148,7 +200,10 @@ impl ScanFilter {
         self.member.as_ref().is_none_or(|it| *it == outline.member)
             && self.nature.is_none_or(|it| it.name() == outline.nature)
             && self.review.is_none_or(|it| it == outline.review)
-            && self.control_result.is_none_or(|it| scan.control_result == Some(it))
+            && self.control_result.is_none_or(|it| scan.cargo.linked == Some(it))
+            && self.open_finding.is_none_or(|it| it == outline.open_finding)
+            && self.unmarked_threat.is_none_or(|it| it == outline.has_unmarked_threat())
+            && self.hs.as_ref().is_none_or(|it| scan.hs.iter().any(|code| code.starts_with(it)))
             && self.annotated_by.as_ref().is_none_or(|(annotator, must_have_annotated)| {
                 scan.authors.contains(annotator) == *must_have_annotated
             })
@@ -162,7 +217,8 @@ impl ScanFilter {
 /// The position of a scan in the gallery; also the pagination cursor.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ScanKey {
-    captured_ms: Reverse<u64>,
+    /// The time of the capture, or the score in millionths plus one.
+    rank: Reverse<u64>,
     /// Owner of the record.
     pub member: String,
     /// Id of the record.
@@ -171,7 +227,7 @@ pub struct ScanKey {
 
 impl fmt::Display for ScanKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}.{}", self.captured_ms.0, self.id, self.member)
+        write!(f, "{}.{}.{}", self.rank.0, self.id, self.member)
     }
 }
 
@@ -181,12 +237,8 @@ impl FromStr for ScanKey {
     fn from_str(text: &str) -> Result<ScanKey, Self::Err> {
         let mut parts = text.splitn(3, '.');
         let mut read = || {
-            let captured_ms = Reverse(parts.next()?.parse().ok()?);
-            Some(ScanKey {
-                captured_ms,
-                id: parts.next()?.parse().ok()?,
-                member: parts.next()?.into(),
-            })
+            let rank = Reverse(parts.next()?.parse().ok()?);
+            Some(ScanKey { rank, id: parts.next()?.parse().ok()?, member: parts.next()?.into() })
         };
         read().ok_or("expected the `next` value of the previous page")
     }
@@ -212,7 +264,16 @@ pub(crate) struct Scan {
     pub(crate) labelling: Labelling,
     /// Pseudonyms of the annotators.
     authors: Vec<String>,
-    control_result: Option<RecordId>,
+    cargo: ScanCargo,
+    /// The HS codes of the scan and of its control results.
+    hs: BTreeSet<String>,
+    images_key: String,
+    /// Whether the record alone shows that the scan is clean.
+    is_clean_by_record: bool,
+    /// Whether the review gives a right answer for practice.
+    pub(crate) has_right_answer: bool,
+    /// Whether the member may practise on the scan.
+    pub(crate) permits_practice: bool,
     pub(crate) labels: Vec<(String, LabelUse)>,
     /// The agreement between annotators; `None` unless there are several.
     pub(crate) agreement: Option<ScanAgreement>,
@@ -229,6 +290,12 @@ pub(crate) struct ScanAgreement {
 }
 
 impl Scan {
+    /// Returns the values under which a control result finds the scan.
+    fn join_keys(&self) -> impl Iterator<Item = Hash> {
+        let link = self.cargo.linked.map(|id| link_key(&self.outline.member, id));
+        self.cargo.tags.iter().copied().chain(link)
+    }
+
     /// Returns the outline, with each label code replaced by its class name.
     fn outline_with_classes(&self, tables: &LabelTables) -> ScanOutline {
         let labels = self.outline.labels.iter().map(|it| tables.class_name(&self.labelling, it));
@@ -240,7 +307,13 @@ impl Scan {
 #[derive(Default)]
 pub struct Catalogue {
     pub(crate) scans: BTreeMap<ScanKey, Scan>,
-    records: BTreeSet<(String, RecordId)>,
+    records: BTreeMap<(String, RecordId), ScanKey>,
+    /// The scans by their lookup tags, and by the [`link_key`] of their control result.
+    by_join_key: BTreeMap<Hash, BTreeSet<ScanKey>>,
+}
+
+fn link_key(member: &str, result: RecordId) -> Hash {
+    sha256(&[member.as_bytes(), &result.0])
 }
 
 impl Catalogue {
@@ -257,8 +330,9 @@ impl Catalogue {
         if facts.modality != Modality::XRay {
             return None;
         }
-        let matching = Matching::from_partial_copy(document, withheld);
-        let review = ScanReview::from_matching(document, &matching, Some(facts));
+        let parts = split(document);
+        let matching = Matching::from_partial_copy(&parts.answered, withheld);
+        let review = ScanReview::from_matching(&parts, &matching, Some(facts));
         let text = |name: &str| document[name].as_str().map(str::to_owned);
         let device = ["maker", "model"].iter().filter_map(|it| document["device"][it].as_str());
         let unrejected = matching.annotations.iter().filter(|it| it.review != Some("rejected"));
@@ -274,6 +348,9 @@ impl Catalogue {
             licence: facts.licence.name(),
             threats: facts.categories.iter().map(|it| it.name()).collect(),
             clean: review.clean,
+            open_finding: false,
+            proposals: parts.proposals.len(),
+            score: None,
             scanner: Some(Vec::from_iter(device).join(" ")).filter(|it| !it.is_empty()),
             labels: labels.into_iter().map(str::to_owned).collect(),
             review: review.state,
@@ -283,34 +360,82 @@ impl Catalogue {
         };
         let captured_ms = outline.captured.as_deref().and_then(parse_time);
         let key = ScanKey {
-            captured_ms: Reverse(captured_ms.unwrap_or(version.recorded_ms)),
+            rank: Reverse(captured_ms.unwrap_or(version.recorded_ms)),
             member: version.member.clone(),
             id: version.id,
         };
         let objects = matching.compared_objects().count() as u64;
         let unanimous = matching.compared_objects().filter(|it| it.unanimous).count() as u64;
         let scan = Scan {
+            has_right_answer: practice::has_right_answer(&review, &outline),
             outline,
             labelling: Labelling::of(&version.member, document, filed_ms),
-            control_result: text("control_result").and_then(|it| it.parse().ok()),
+            cargo: ScanCargo::read(version, document, withheld),
+            hs: BTreeSet::new(),
+            images_key: images_key(document),
+            is_clean_by_record: review.clean,
+            permits_practice: false,
             labels: label_uses(&matching, &review),
             agreement: review.overlap.map(|overlap| ScanAgreement { objects, unanimous, overlap }),
             authors: review.authors,
         };
-        self.records.insert((key.member.clone(), key.id));
+        self.records.insert((key.member.clone(), key.id), key.clone());
+        for join_key in scan.join_keys() {
+            self.by_join_key.entry(join_key).or_default().insert(key.clone());
+        }
         self.scans.insert(key.clone(), scan);
         Some(key)
     }
 
     /// Removes a scan.
     pub fn remove(&mut self, key: &ScanKey) {
-        self.scans.remove(key);
         self.records.remove(&(key.member.clone(), key.id));
+        for join_key in self.scans.remove(key).iter().flat_map(Scan::join_keys) {
+            let mut keys = self.by_join_key.remove(&join_key).unwrap_or_default();
+            keys.remove(key);
+            self.by_join_key.extend((!keys.is_empty()).then_some((join_key, keys)));
+        }
     }
 
     /// Whether the catalogue has the scan with this owner and record id.
     pub fn has(&self, member: &str, id: RecordId) -> bool {
-        self.records.contains(&(member.into(), id))
+        self.key_of(member, id).is_some()
+    }
+
+    /// Returns the key of the scan with this owner and record id.
+    pub fn key_of(&self, member: &str, id: RecordId) -> Option<&ScanKey> {
+        self.records.get(&(member.into(), id))
+    }
+
+    /// Whether any scan can have a control result.
+    pub fn has_joinable_scans(&self) -> bool {
+        !self.by_join_key.is_empty()
+    }
+
+    /// Returns the scans that share a tag with a version of a control result, or are linked to it.
+    pub fn scans_near(&self, result: &Version<Facts>) -> Vec<ScanKey> {
+        let join_keys = result.tags.iter().copied().chain([link_key(&result.member, result.id)]);
+        join_keys.filter_map(|it| self.by_join_key.get(&it)).flatten().cloned().collect()
+    }
+
+    /// Returns the facts of a scan on which its join depends.
+    pub fn cargo(&self, key: &ScanKey) -> Option<&ScanCargo> {
+        self.scans.get(key).map(|it| &it.cargo)
+    }
+
+    /// Stores the outcome of a scan's join.
+    pub fn set_results(&mut self, key: &ScanKey, results: ScanResults) {
+        let Some(scan) = self.scans.get_mut(key) else { return };
+        scan.outline.open_finding = results.is_open;
+        scan.outline.clean = scan.is_clean_by_record && !results.is_open;
+        scan.hs = results.hs;
+    }
+
+    /// Stores whether the member may practise on a scan.
+    pub fn permit_practice(&mut self, key: &ScanKey, is_permitted: bool) {
+        if let Some(scan) = self.scans.get_mut(key) {
+            scan.permits_practice = is_permitted;
+        }
     }
 
     /// Returns the scans in the order of the gallery.
@@ -326,21 +451,30 @@ impl Catalogue {
         after: Option<&ScanKey>,
         limit: usize,
     ) -> ScanPage {
-        let mut page = ScanPage::default();
-        let mut last = None;
-        for (key, scan) in self.scans.iter().filter(|(_, it)| filter.matches(it, tables)) {
-            page.total += 1;
-            if after.is_some_and(|after| key <= after) {
-                continue;
-            }
-            if page.scans.len() < limit {
-                page.scans.push(scan.outline_with_classes(tables));
-                last = Some(key);
-            } else if let Some(last) = last.take() {
-                page.next = Some(last.to_string());
-            }
+        let mut matches =
+            Vec::from_iter(self.scans.iter().filter(|(_, it)| filter.matches(it, tables)));
+        let position = |(key, scan): &(&ScanKey, &Scan)| match filter.order {
+            ScanOrder::Score => filter.key_by_score(key, scan),
+            _ => ScanKey::clone(key),
+        };
+        let mut total = matches.len();
+        match filter.order {
+            ScanOrder::Captured => {}
+            ScanOrder::Score => matches.sort_by_cached_key(position),
+            ScanOrder::Practice(seed) => (matches, total) = practice::draw(matches, seed, limit),
         }
-        page
+        let start = after.map_or(0, |after| matches.partition_point(|it| position(it) <= *after));
+        let (listed, rest) = matches[start..].split_at(limit.min(matches.len() - start));
+        let outline = |(key, scan): &(&ScanKey, &Scan)| ScanOutline {
+            score: filter.score_of(key, scan).cloned(),
+            ..scan.outline_with_classes(tables)
+        };
+        ScanPage {
+            scans: listed.iter().map(outline).collect(),
+            total: total as u64,
+            next: listed.last().filter(|_| !rest.is_empty()).map(|it| position(it).to_string()),
+            indexing: false,
+        }
     }
 }
 

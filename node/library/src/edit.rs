@@ -14,7 +14,8 @@ use utoipa::ToSchema;
 
 use crate::{
     labels::LabelTableName,
-    matching::{FINAL_PREFIX, Matching, authors, entries, is_final, stated_annotator_count},
+    matching::{Matching, authors, entries, stated_annotator_count},
+    proposals::edit_answers,
     shape::Shape,
 };
 
@@ -34,6 +35,9 @@ pub struct Drawn {
     /// A box or a polygon, as in a record (schemas/records/reference-data/1.json).
     #[schema(value_type = Object)]
     pub shape: Value,
+    /// A program's confidence in its proposal, as a decimal number from 0 to 1.
+    #[schema(example = "0.87")]
+    pub confidence: Option<String>,
 }
 
 /// The reason why a scan cannot be changed as requested.
@@ -70,18 +74,30 @@ pub enum EditError {
     /// drew.
     #[error("an adjudicator has drawn the final shapes: send new ones as `annotations`")]
     HasFinalShapes,
+    /// Only a new adjudication changes the shapes of an adjudicated scan.
+    #[error("the scan is adjudicated and takes no further answers: adjudicate it again instead")]
+    Adjudicated,
+    /// A person's shape has a confidence, which suggests that a program drew it.
+    #[error("annotations: only a program's proposal has a confidence: name the program in `tool`")]
+    ConfidenceOfPerson,
 }
 
 /// Replaces the answer of `author`, and recomputes agreement, reviews and consensus. An empty
 /// `drawn` means that the author saw no object. If the answer is unchanged, only the table of
 /// labels is updated.
 ///
-/// A changed answer cancels any adjudication. The adjudicator's shapes then count as one more
-/// answer, so that no object is lost.
-///
 /// # Errors
-/// If the record has no images, the taxonomy is missing, or a limit is exceeded.
+/// If the scan is adjudicated or has no images, the taxonomy is missing, or a limit is exceeded.
 pub fn annotate(
+    source: &Value,
+    author: &str,
+    taxonomy: Option<&LabelTableName>,
+    drawn: &[Drawn],
+) -> Result<Value, EditError> {
+    edit_answers(source, |answered| with_answer(answered, author, taxonomy, drawn))
+}
+
+fn with_answer(
     source: &Value,
     author: &str,
     taxonomy: Option<&LabelTableName>,
@@ -89,18 +105,14 @@ pub fn annotate(
 ) -> Result<Value, EditError> {
     let mut document = with_taxonomy(source, taxonomy, drawn)?;
     let old_annotations = Vec::from_iter(entries(&source["annotations"]));
-    let mut annotations = replace_annotations_of_author(&old_annotations, author, drawn, "a")?;
+    let annotations = replace_annotations_of_author(&old_annotations, author, drawn, "a")?;
     let mut annotators = authors(source);
-    annotators.extend(drawing_adjudicator(source));
-    let is_new_annotator = annotators.insert(author);
+    let is_new_annotator = annotators.insert(author) && source["adjudication"]["by"] != author;
     if !is_new_annotator && annotations.iter().eq(old_annotations.iter().copied()) {
         return Ok(document);
     }
-    // The adjudicator's shapes now become an ordinary answer. Give them new ids, because
-    // `FINAL_PREFIX` in an id marks a shape as final.
-    let mut ids = unused_ids(&Vec::from_iter(&annotations), "a");
-    for annotation in annotations.iter_mut().filter(|it| is_final(source, it)) {
-        annotation["id"] = ids.next().into();
+    if source.get("adjudication").is_some() {
+        return Err(EditError::Adjudicated);
     }
     // A new author does not always raise the record's count of annotators. A record without an
     // `answers` list counts the annotators who drew nothing, but does not name them. The author
@@ -127,15 +139,6 @@ pub(crate) fn with_taxonomy(
     Ok(document)
 }
 
-/// Returns the adjudicator's pseudonym if the consensus has only shapes that the adjudicator drew.
-/// An empty consensus also meets that condition.
-fn drawing_adjudicator(document: &Value) -> Option<&str> {
-    let is_final_id = |id: &Value| id.as_str().is_some_and(|it| it.starts_with(FINAL_PREFIX));
-    document["adjudication"]["by"]
-        .as_str()
-        .filter(|_| entries(&document["consensus"]).all(is_final_id))
-}
-
 /// Returns all annotations, with those of `author` replaced by `drawn`. An unchanged annotation
 /// keeps its position, id, method and confidence. The id of a new annotation begins with `prefix`.
 pub(crate) fn replace_annotations_of_author(
@@ -148,6 +151,9 @@ pub(crate) fn replace_annotations_of_author(
         > MAX_ANNOTATIONS
     {
         return Err(EditError::TooMany);
+    }
+    if drawn.iter().any(|it| it.confidence.is_some()) {
+        return Err(EditError::ConfidenceOfPerson);
     }
     let mut new_shapes: Vec<&Drawn> = drawn.iter().collect();
     // If the author drew an old shape again, the old annotation stays, and the shape is removed

@@ -11,7 +11,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::matching::{Annotation, Matching, Object, authors, entries};
+use crate::{
+    matching::{Annotation, Matching, Object, authors, entries},
+    proposals::{Split, split},
+};
 
 /// The values of `goods.confirmed` which say that the content of the cargo is known.
 const CONFIRMATION_METHODS: [&str; 3] = ["opened", "laboratory", "arranged"];
@@ -76,7 +79,13 @@ pub struct ScanReview {
     /// Whether the scan is known to show no threat. This is true if `goods.irregularities` is an
     /// empty list; a scan with an accepted or unsettled object also needs `goods.confirmed`. If the
     /// record has no such list, the scan is clean only if a completed review found no object.
+    /// A scan with an open finding is never clean.
     pub clean: bool,
+    /// Whether a control of the cargo found something that images can show, and no person has
+    /// linked or dismissed that result.
+    pub open_finding: bool,
+    /// Ids of the annotations that a program has proposed. They belong to no object.
+    pub proposals: Vec<String>,
     /// Mean overlap of the objects; absent without a second annotator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overlap: Option<f64>,
@@ -90,9 +99,10 @@ pub struct ScanReview {
 }
 
 impl ScanReview {
-    /// Reviews a whole reference-data document.
+    /// Reviews a whole reference-data document, without regard to control results.
     pub fn of(document: &Value) -> ScanReview {
-        ScanReview::from_matching(document, &Matching::of(document), None)
+        let parts = split(document);
+        ScanReview::from_matching(&parts, &Matching::of(&parts.answered), None)
     }
 
     /// Reviews a partner's copy, which lacks the `withheld` fields. `facts` are the record's public
@@ -102,15 +112,19 @@ impl ScanReview {
         facts: &ReferenceFacts,
         withheld: &[String],
     ) -> ScanReview {
-        ScanReview::from_matching(
-            document,
-            &Matching::from_partial_copy(document, withheld),
-            Some(facts),
-        )
+        let parts = split(document);
+        let matching = Matching::from_partial_copy(&parts.answered, withheld);
+        ScanReview::from_matching(&parts, &matching, Some(facts))
+    }
+
+    /// Applies the outcome of the [join](crate::ScanCargo::join) with the control results.
+    #[must_use]
+    pub fn with_open_finding(self, open_finding: bool) -> ScanReview {
+        ScanReview { open_finding, clean: self.clean && !open_finding, ..self }
     }
 
     pub(crate) fn from_matching(
-        document: &Value,
+        Split { answered: document, proposals }: &Split<'_>,
         matching: &Matching<'_>,
         facts: Option<&ReferenceFacts>,
     ) -> ScanReview {
@@ -136,6 +150,7 @@ impl ScanReview {
             consensus.extend(ids);
         }
         let annotations_withheld = objects.is_empty()
+            && proposals.is_empty()
             && facts.is_some_and(|it| it.annotation != records::Annotation::None);
         let state = match objects.iter().all(|it| it.settled) {
             _ if annotations_withheld => ReviewState::None,
@@ -154,6 +169,8 @@ impl ScanReview {
             annotators: matching.annotator_count,
             authors: authors(document).into_iter().map(str::to_owned).collect(),
             clean,
+            open_finding: false,
+            proposals: proposals.iter().filter_map(|it| Some(it["id"].as_str()?.into())).collect(),
             overlap: matching.overlap(),
             consensus,
             objects,

@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
-use precinto_library::{LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
-use precinto_protocol::{agreements::RecordRef, hash::Hash};
+use precinto_library::{
+    LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage, ScanResults, ScanScore,
+};
+use precinto_protocol::{agreements::RecordRef, hash::Hash, records::RecordId};
 
-use crate::port::PortFuture;
+use crate::{StoredRecord, port::PortFuture};
 
 /// The scans that the node's member may use now.
 pub trait LibraryPort: Send + Sync + 'static {
@@ -23,6 +25,18 @@ pub trait LibraryPort: Send + Sync + 'static {
     /// member owns fewer than `gap_threshold` images with that label.
     fn report(&self, tables: Arc<LabelTables>, gap_threshold: u64)
     -> PortFuture<'_, LibraryReport>;
+
+    /// Returns each scan with the outcome of its join with the control results, and with its score.
+    fn join(
+        &self,
+        scans: Vec<StoredRecord>,
+    ) -> PortFuture<'_, Vec<(StoredRecord, ScanResults, Option<ScanScore>)>>;
+
+    /// Stores scores of the member's own scans.
+    fn store_scores(&self, scores: Vec<(RecordId, ScanScore)>) -> PortFuture<'_, ()>;
+
+    /// Describes the obstacle, if the node cannot mark a scan that has an open finding.
+    fn unmarked_scans(&self) -> Option<String>;
 
     /// Returns a PNG preview of a record's file, which the node fetches from the owner if
     /// necessary.

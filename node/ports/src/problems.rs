@@ -155,6 +155,9 @@ codes! {
     VanishedFields, "vanished-fields", Warning,
         "Most arriving declarations lack a field on which the active risk model relies, so the scores have shifted",
         "Repair the system that sends the declarations. The problem ends after a few hundred complete declarations, or after a day without any";
+    UnmarkedScans, "unmarked-scans", Warning,
+        "The node cannot mark a scan whose cargo had a finding, so partners may train on it as clean",
+        "List the scans with `precinto library list --open-finding`, and link each to its result. If a table `schema-reference-data` is in force, publish `reference-data/4` in it. The node tries again within an hour";
     BackupOverdue, "backup-overdue", Warning,
         "The last good backup is older than `backup.max_age_hours`",
         "Check `systemctl status 'precinto-backup@*'`, or run `precinto node backup` with `--ledger` and `--check`";

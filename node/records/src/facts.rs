@@ -141,8 +141,13 @@ fn chapter(record: &JsonNode<'_>) -> u8 {
     sole_chapter.and_then(|chapter| chapter.parse().ok()).unwrap_or(0)
 }
 
+/// Returns the category of a type of irregularity.
+pub fn category_of(irregularity: &str) -> Option<Category> {
+    CATEGORIES.get(irregularity).copied()
+}
+
 fn categories<'r>(types: impl Iterator<Item = &'r str>) -> Vec<Category> {
-    let unique: BTreeSet<Category> = types.filter_map(|it| CATEGORIES.get(it).copied()).collect();
+    let unique: BTreeSet<Category> = types.filter_map(category_of).collect();
     unique.into_iter().collect()
 }
 

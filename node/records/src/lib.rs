@@ -60,7 +60,7 @@ pub use checker::{Checker, Record};
 pub use completion::{complete_control_result, with_normalized_number, with_rounded_score};
 pub use conveyances::conveyance_keys;
 pub use declaration::Declaration;
-pub use facts::{finding, prompted_by};
+pub use facts::{category_of, finding, prompted_by};
 pub use history::{Change, Delay, changes};
 pub use lists::{Code, CodeList};
 pub use match_key::{MatchKey, MatchKind};

@@ -49,8 +49,9 @@ const fn annexed(
     AddedField { record_type, version, name, acceptance: Acceptance::Annex { like } }
 }
 
-/// The photos, and every field that a schema has gained since release 0.6.0. A test compares this
-/// table with the schemas.
+/// The photos, and the fields that a schema has gained since release 0.6.0. A test compares this
+/// table with the schemas. A scan's `open_finding` and `dismissed_findings` need no acceptance: a
+/// partner must have them to train correctly, and they follow from public facts.
 pub const ADDED_FIELDS: [AddedField; 10] = [
     AddedField {
         record_type: ControlResult,

@@ -289,6 +289,18 @@ pub struct Scan {
     pub file_name: Option<String>,
     /// Whether the scan is known to show no threat.
     pub clean: Option<bool>,
+    /// Whether the cargo had a finding that nobody has linked or dismissed.
+    pub open_finding: bool,
+    /// A classifier's score.
+    pub score: Option<ScanScore>,
+}
+
+/// A classifier's highest score of a scan.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ScanScore {
+    /// The score, from 0 to 1.
+    pub value: f64,
 }
 
 /// The report on the library of scans.

@@ -292,6 +292,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(library::catalogue::labels))
         .routes(routes!(library::annotating::annotate))
         .routes(routes!(library::annotating::adjudicate))
+        .routes(routes!(library::scores::store))
         .routes(routes!(analytics::models::activate))
         .routes(routes!(analytics::models::approve))
         .routes(routes!(analytics::models::retire))

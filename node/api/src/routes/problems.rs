@@ -166,6 +166,9 @@ pub(super) fn detect_without_ledger(channel: &Shared) -> BTreeMap<Code, String> 
     if let Some(detail) = channel.member.expirer.problem() {
         add(Code::ExpiryPostponed, true, detail);
     }
+    if let Some(detail) = channel.library.unmarked_scans() {
+        add(Code::UnmarkedScans, true, detail);
+    }
     if let Some(detail) = channel.analytics.vanished_fields() {
         add(Code::VanishedFields, true, detail);
     }

@@ -6,13 +6,13 @@ pub(crate) mod search;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use precinto_import::tables::{Contents, Correlation, PlaceNames};
-use precinto_library::{LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
+use precinto_library::LabelTables;
 use precinto_ports::{
     AcceptedChange, AccessReport, AnalyticsPort, BoxFuture, ChangesQuery, CheckResult, Comparison,
-    Coverage, Cursor, EventView, ExchangeStatus, FileState, FilingError, Holder, LibraryPort,
-    NodeError, Partner, PendingChange, PendingPage, PortFuture, ProposalRef, ReadContext,
-    RecordChanges, RecordPage, RecordSearch, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest,
-    Scores, StoredRecord, Submission,
+    Coverage, Cursor, EventView, ExchangeStatus, FileState, FilingError, Holder, NodeError,
+    Partner, PendingChange, PendingPage, PortFuture, ProposalRef, ReadContext, RecordChanges,
+    RecordPage, RecordSearch, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores,
+    StoredRecord, Submission,
 };
 use precinto_protocol::{
     agreements::{
@@ -568,28 +568,5 @@ impl AnalyticsPort for FakeRecords {
 
     fn check_model(&self, _: RecordId) -> PortFuture<'_, ()> {
         Box::pin(async { Ok(()) })
-    }
-}
-
-/// An empty library: the cluster test `library` covers the real one.
-impl LibraryPort for FakeRecords {
-    fn scans(
-        &self,
-        _: Arc<LabelTables>,
-        _: ScanFilter,
-        _: Option<ScanKey>,
-        _: usize,
-    ) -> PortFuture<'_, ScanPage> {
-        Box::pin(async { Ok(ScanPage::default()) })
-    }
-
-    fn report(&self, _: Arc<LabelTables>, _: u64) -> PortFuture<'_, LibraryReport> {
-        Box::pin(async { Ok(LibraryReport::default()) })
-    }
-
-    fn preview(&self, _: RecordRef, _: Hash, _: PreviewSize) -> PortFuture<'_, Vec<u8>> {
-        Box::pin(async {
-            Err(NodeError::new(precinto_ports::codes::NO_PREVIEW, "the library is empty"))
-        })
     }
 }

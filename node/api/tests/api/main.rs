@@ -24,6 +24,7 @@ mod events;
 mod executing;
 mod failover;
 mod fake;
+mod fake_library;
 mod fake_records;
 mod filters;
 mod governance;

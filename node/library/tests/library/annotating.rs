@@ -25,7 +25,7 @@ pub(crate) fn blank() -> Value {
 /// Returns a box of 30 by 10 pixels.
 pub(crate) fn at(label: &str, x: u32) -> Drawn {
     let shape = json!({"box": {"x": x.to_string(), "y": "0", "width": "30", "height": "10"}});
-    Drawn { image: 0, label: label.into(), shape }
+    Drawn { image: 0, label: label.into(), shape, confidence: None }
 }
 
 fn polygon(corners: impl IntoIterator<Item = (u32, u32)>) -> Drawn {
@@ -207,11 +207,7 @@ fn an_adjudicator_decides_every_disputed_object() {
         decided,
         "the same shapes change nothing"
     );
-    let reopened = annotate(&decided, ANA, None, &ana[..2]).unwrap();
-    assert_eq!(
-        (outcome(&reopened).0, reopened.get("adjudication")),
-        (ReviewState::Contested, None)
-    );
+    assert_eq!(annotate(&decided, ANA, None, &ana[..2]), Err(EditError::Adjudicated));
     assert_eq!(decide(&blank(), CAT, &[], &[]), Err(EditError::NothingToDecide));
     let unseen = drawn(&[(ANA, &[at("gun", 0)]), (BEN, &[])]);
     assert_eq!(decide(&unseen, BEN, &[], &["a1"]), Err(EditError::NoThirdPerson));

@@ -1,11 +1,14 @@
 //! The gallery's pages and the report.
 
-use precinto_library::{Catalogue, LabelTables, ReviewState, ScanFilter, ScanKey};
+use precinto_library::{
+    Catalogue, LabelTables, ReviewState, ScanFilter, ScanKey, ScanOrder, ScanResults, ScanScore,
+    ScanScores, StoredScore, images_key,
+};
 use precinto_protocol::{
     hash::Hash,
     records::{RecordId, Version},
 };
-use precinto_records::{Checker, RecordType, Schema, Tables};
+use precinto_records::{Checker, Facts, RecordType, Schema, Tables};
 use serde_json::{Value, json};
 
 use crate::{
@@ -27,17 +30,11 @@ fn add(catalogue: &mut Catalogue, member: &str, id: u8, document: &Value) -> Sca
     add_copy(catalogue, (member, id), document, document)
 }
 
-/// Adds the part of a document that a partner has received.
-fn add_copy(
-    catalogue: &mut Catalogue,
-    (member, id): (&str, u8),
-    document: &Value,
-    copy: &Value,
-) -> ScanKey {
+pub(crate) fn version_of((member, id): (&str, u8), document: &Value) -> Version<Facts> {
     let schema = Schema::newest(RecordType::ReferenceData);
     let text = document.to_string();
     let record = Checker::new(Tables::default()).check(schema, text.as_bytes(), 1_800_000_000_000);
-    let version = Version {
+    Version {
         member: member.into(),
         id: RecordId([id; 16]),
         number: 1,
@@ -49,7 +46,17 @@ fn add_copy(
         withdrawn: None,
         endorsed_by: Vec::new(),
         approved_by: None,
-    };
+    }
+}
+
+/// Adds the part of a document that a partner has received.
+fn add_copy(
+    catalogue: &mut Catalogue,
+    record: (&str, u8),
+    document: &Value,
+    copy: &Value,
+) -> ScanKey {
+    let version = version_of(record, document);
     let names = document.as_object().expect("a record is an object").keys();
     let withheld = names.filter(|it| copy.get(it).is_none()).map(|it| format!("/{it}"));
     catalogue.add(&version, copy, &Vec::from_iter(withheld), 0).expect("the record is a scan")
@@ -182,4 +189,56 @@ fn a_minoritys_object_makes_no_clean_scan_whatever_is_withheld() {
         let outline = &catalogue.page(&tables(), &ScanFilter::default(), None, 1).scans[0];
         assert_eq!((outline.review, outline.clean), (state, false), "{withheld}");
     }
+}
+
+#[test]
+fn the_order_of_the_scores_has_pages_and_ignores_the_score_of_other_images() {
+    let mut catalogue = Catalogue::default();
+    let mut scores = ScanScores { member: "uy".into(), ..ScanScores::default() };
+    for (id, value, images) in [(1, 0.2, &blank()), (2, 0.9, &json!({})), (3, 0.7, &blank())] {
+        add(&mut catalogue, "uy", id, &blank());
+        let score = ScanScore { model: "images/1".into(), label: "gun".into(), value };
+        scores
+            .by_scan
+            .insert(RecordId([id; 16]), StoredScore { score, images: images_key(images) });
+    }
+    let filter =
+        ScanFilter { order: ScanOrder::Score, scores: scores.into(), ..Default::default() };
+    let mut after = None;
+    let values = [0; 3].map(|_| {
+        let mut page = catalogue.page(&tables(), &filter, after.as_ref(), 1);
+        after = page.next.map(|it| it.parse::<ScanKey>().unwrap());
+        page.scans.remove(0).score.map(|it| it.value)
+    });
+    assert_eq!((values, after), ([Some(0.7), Some(0.2), None], None));
+}
+
+#[test]
+fn practice_has_mostly_clean_scans_and_only_permitted_ones_with_a_right_answer() {
+    let scan = |goods: Value, answers: &[&[precinto_library::Drawn]]| {
+        let mut scan = drawn(&Vec::from_iter([ANA, BEN].into_iter().zip(answers.iter().copied())));
+        scan["goods"] = goods;
+        scan["images"][0]["format"] = "png".into();
+        scan
+    };
+    let gun = [at("gun", 0)];
+    let clean = scan(json!({}), &[&[], &[]]);
+    let mut catalogue = Catalogue::default();
+    let mut permit = |id: u8, document: &Value| {
+        let key = add(&mut catalogue, "uy", id, document);
+        catalogue.permit_practice(&key, id != 200);
+        catalogue.set_results(&key, ScanResults { is_open: id == 201, ..Default::default() });
+    };
+    (0..30).chain([200, 201]).for_each(|id| permit(id, &clean));
+    (30..60).for_each(|id| permit(id, &scan(json!({}), &[&gun, &gun])));
+    permit(202, &scan(json!({}), &[&gun, &[]]));
+    permit(203, &scan(json!({}), &[&[]]));
+    permit(204, &scan(json!({"irregularities": ["firearms"]}), &[&[], &[]]));
+    let threat_counts = [0, 1, 2, 3, 4].map(|seed| {
+        let filter = ScanFilter { order: ScanOrder::Practice(seed), ..Default::default() };
+        let page = catalogue.page(&tables(), &filter, None, 20);
+        assert_eq!((page.total, page.scans.len(), page.next), (60, 20, None));
+        page.scans.iter().filter(|it| !it.clean).count()
+    });
+    assert_eq!(threat_counts, [2, 3, 4, 5, 6]);
 }

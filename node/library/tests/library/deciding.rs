@@ -51,22 +51,19 @@ fn the_adjudicator_is_a_third_person_whose_own_answer_is_replaced() {
 }
 
 #[test]
-fn a_later_answer_reopens_the_decision_without_losing_it() {
+fn only_a_new_adjudication_changes_an_adjudicated_scan() {
     let knife = [at("knife", 0)];
     let reviewed = drawn(&[(ANA, &knife), (BEN, &knife)]);
-    let added = rule(&reviewed, CAT, Ruling::Shapes(&[at("knife", 0), at("gun", 100)])).unwrap();
-    let reopened = annotate(&added, DAN, None, &knife).unwrap();
-    let review = ScanReview::of(&reopened);
-    assert_eq!((review.state, review.annotators), (ReviewState::Contested, 4));
-    assert_eq!(schema_of(&reopened), 3);
-
-    let removed = rule(&reviewed, CAT, Ruling::Shapes(&[])).unwrap();
-    assert_eq!(
-        (ScanReview::of(&removed).state, holding(&removed).len()),
-        (ReviewState::Adjudicated, 0)
-    );
-    let reopened = annotate(&removed, DAN, None, &[]).unwrap();
-    assert_eq!(ScanReview::of(&reopened).state, ReviewState::Contested);
+    for shapes in [&[at("gun", 0)][..], &[]] {
+        let decided = rule(&reviewed, CAT, Ruling::Shapes(shapes)).unwrap();
+        assert_eq!(ScanReview::of(&decided).state, ReviewState::Adjudicated);
+        for (author, answer) in
+            [(DAN, &knife[..]), (DAN, &[]), (ANA, &[at("knife", 1)]), (CAT, &knife)]
+        {
+            assert_eq!(annotate(&decided, author, None, answer), Err(EditError::Adjudicated));
+        }
+        assert_eq!(holding(&rule(&decided, DAN, Ruling::Shapes(&knife)).unwrap()), ["knife 0"]);
+    }
 }
 
 #[test]

@@ -1,7 +1,8 @@
-//! The order of the annotators' answers never matters.
+//! The order of the annotators' answers never matters, and a program's proposals change nothing.
 
-use precinto_library::{Drawn, ReviewState, Ruling, ScanReview, annotate};
+use precinto_library::{Drawn, EditError, ReviewState, Ruling, ScanReview, annotate, propose};
 use proptest::{option::weighted, prelude::*, sample::select};
+use serde_json::Value;
 
 use crate::annotating::{ANA, BEN, CAT, DAN, at, blank, holding, rule, schema_of};
 
@@ -34,6 +35,13 @@ fn orders(count: usize) -> Vec<Vec<usize>> {
     all
 }
 
+/// Returns all that the gallery and a training set take from a scan's review.
+fn outcome(scan: &Value) -> impl PartialEq + std::fmt::Debug + use<> {
+    let ScanReview { state, clean, annotators, authors, overlap, objects, .. } =
+        ScanReview::of(scan);
+    (state, clean, annotators, authors, overlap, objects.len(), holding(scan))
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 128, failure_persistence: None, ..ProptestConfig::default() })]
 
@@ -42,6 +50,7 @@ proptest! {
         answers in prop::collection::vec(answer(), 2..=4),
         earlier in answer(),
         finals in answer(),
+        guesses in prop::collection::vec(answer(), 5),
     ) {
         let mut results = Vec::new();
         let mut scan = blank();
@@ -65,5 +74,27 @@ proptest! {
         prop_assert_eq!(holding(&decided).len(), finals.len());
         prop_assert!(ScanReview::of(&decided).objects.iter().all(|it| it.settled));
         prop_assert!(schema_of(&decided) >= schema_of(&scan));
+
+        // One of two programs acts before each answer, and after the adjudication.
+        let guess = |scan: &Value, step: usize| {
+            propose(scan, ["one 1", "other 1"][step % 2], None, &guesses[step]).unwrap()
+        };
+        let mut plain = blank();
+        let mut guessed = blank();
+        for (step, shapes) in answers.iter().enumerate() {
+            guessed = guess(&guessed, step);
+            prop_assert_eq!(outcome(&guessed), outcome(&plain));
+            [plain, guessed] = [plain, guessed].map(|it| annotate(&it, AUTHORS[step], None, shapes).unwrap());
+            prop_assert_eq!(outcome(&guessed), outcome(&plain));
+            prop_assert!(schema_of(&guessed) <= 3);
+        }
+        [plain, guessed] = [plain, guessed].map(|it| rule(&it, ADJUDICATOR, Ruling::Shapes(&finals)).unwrap());
+        guessed = guess(&guessed, 4);
+        prop_assert_eq!(outcome(&guessed), outcome(&plain));
+        prop_assert!(schema_of(&guessed) <= 3);
+        if guessed.get("adjudication").is_some() {
+            let late = annotate(&guessed, &"f".repeat(32), None, &earlier);
+            prop_assert_eq!(late, Err(EditError::Adjudicated));
+        }
     }
 }

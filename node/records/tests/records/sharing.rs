@@ -72,7 +72,9 @@ fn the_table_has_exactly_the_fields_that_schemas_gained_after_release_0_6() {
     }
     let listed = ADDED_FIELDS.iter().filter(|it| it.acceptance != Acceptance::PhotoMarker);
     let listed = listed.map(|it| (it.record_type, it.version, format!("/{}", it.name)));
-    assert_eq!(gained, listed.collect());
+    let marks = ["/open_finding", "/dismissed_findings"];
+    let marks = marks.map(|it| (RecordType::ReferenceData, 4, it.to_owned()));
+    assert_eq!(gained, listed.chain(marks).collect());
 }
 
 #[test]

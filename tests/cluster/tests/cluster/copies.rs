@@ -66,8 +66,8 @@ const COUNTS: [(&str, &str, &str); 3] = [
 const WITHOUT_ROW: [(&str, &str); 5] = [
     ("is the handler of list_mentions", "find_mentions"),
     ("writes", "file_records approve_records decline_record withdraw_record erase_replaced_versions erase_copies \
-      agree_with_annotations annotate_scan adjudicate_scan activate_model approve_model retire_model add_chunk remove_upload \
-      rotate_vault_key start_training cancel_training set_lookout change_retention"),
+      agree_with_annotations annotate_scan adjudicate_scan store_scan_scores activate_model approve_model retire_model \
+      add_chunk remove_upload rotate_vault_key start_training cancel_training set_lookout change_retention"),
     ("returns only own documents", "list_pending_records record_opening show_model_health"),
     ("returns no document", "prove_records show_record_proof list_holders show_exchange show_reading show_file list_uploads show_training \
       show_analytics_tables list_label_tables preview_import list_reads list_lookouts list_retention_periods"),

@@ -1,13 +1,13 @@
 //! Annotation and adjudication of the member's own scans.
 
 use axum::{Json, extract::State};
-use precinto_library::{Decision, Drawn, EditError, LabelTableName, Labelling, Ruling};
+use precinto_library::{Decision, Drawn, EditError, LabelTableName, Labelling, Ruling, propose};
 use precinto_member::{accounts::author_roles, clock::now_rfc3339};
 use precinto_ports::{Submission, codes};
 use precinto_protocol::{agreements::RecordRef, statement::OnBehalf};
 use precinto_records::RecordType::ReferenceData;
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::scans::{parse_document, run_blocking};
@@ -36,14 +36,17 @@ pub(crate) struct AnnotationsForm {
     taxonomy: Option<LabelTableName>,
     /// The caller's shapes. An empty list states that the caller sees nothing.
     annotations: Vec<Drawn>,
+    /// Name and version of a program. With it, the shapes replace that program's proposals instead
+    /// of the caller's answer. Proposals have no vote.
+    tool: Option<String>,
 }
 
 /// Replaces the caller's annotations on a scan of the caller's member.
 ///
 /// The node keeps the annotations of other people, recomputes agreement and consensus, and stores a
-/// new version. Changing the annotations cancels any adjudication; the adjudicator's shapes then
-/// count as ordinary annotations. The error is `not-newest` if the record has changed since
-/// `version`. Requires the role `annotator` or `officer`.
+/// new version. An adjudicated scan takes no further answers, only proposals. The error is
+/// `not-newest` if the record has changed since `version`. Requires the role `annotator` or
+/// `officer`.
 #[utoipa::path(
     put, path = "/v1/library/scans/{id}/annotations", operation_id = "annotate_scan", tag = "library",
     params(("id" = String, Path, description = "Id of the record"), WaitParams),
@@ -57,10 +60,14 @@ pub(crate) async fn annotate(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<AnnotationsForm>,
 ) -> Result<Json<FilingAnswer>, ApiError> {
-    let AnnotationsForm { version, taxonomy, annotations } = form;
-    edit_scan(&state, &caller, (&id, version), &wait, move |document, person| {
+    let AnnotationsForm { version, taxonomy, annotations, tool } = form;
+    let program = tool.clone().map(|name| Program { name, taxonomy: taxonomy.clone() });
+    edit_scan(&state, &caller, (&id, version, program), &wait, move |document, person| {
         let author = hex::encode(person.pseudonym);
-        precinto_library::annotate(document, &author, taxonomy.as_ref(), &annotations)
+        match &tool {
+            Some(tool) => propose(document, tool, taxonomy.as_ref(), &annotations),
+            None => precinto_library::annotate(document, &author, taxonomy.as_ref(), &annotations),
+        }
     })
     .await
 }
@@ -109,7 +116,7 @@ pub(crate) async fn adjudicate(
         let detail = "annotations: cannot be combined with `accept` or `reject`";
         return Err(ApiError::new(codes::INVALID_FIELD, detail));
     }
-    edit_scan(&state, &caller, (&id, form.version), &wait, move |document, person| {
+    edit_scan(&state, &caller, (&id, form.version, None), &wait, move |document, person| {
         let choice = Ruling::Choice { accept: &form.accept, reject: &form.reject };
         let decision = Decision {
             adjudicator: &hex::encode(person.pseudonym),
@@ -124,11 +131,17 @@ pub(crate) async fn adjudicate(
     .await
 }
 
+/// A program that proposes shapes, and the table from which it takes its labels.
+struct Program {
+    name: String,
+    taxonomy: Option<LabelTableName>,
+}
+
 /// Applies `edit` to a version of a scan, then stores and notarizes the result as the next version.
 async fn edit_scan(
     state: &AppState,
     caller: &Caller,
-    (id, version): (&str, u32),
+    (id, version, program): (&str, u32, Option<Program>),
     wait: &WaitParams,
     edit: impl FnOnce(&Value, OnBehalf) -> Result<Value, EditError> + Send + 'static,
 ) -> Result<Json<FilingAnswer>, ApiError> {
@@ -147,14 +160,26 @@ async fn edit_scan(
         // A scan's labels refer to the tables that were published by its filing time. The edited
         // version is not filed yet, so use the latest possible time, which admits every table.
         let new_labelling = Labelling::of(&stored.version.member, &edited, u64::MAX);
-        // If the edit switches the scan to another label table, the other annotators' labels must
-        // keep their meanings. The caller's labels already refer to the new table.
+        // If the edit switches the scan to another label table, the others' labels must keep their
+        // meanings. The caller's labels already refer to the new table.
         let author = hex::encode(person.pseudonym);
-        let annotations = edited["annotations"].as_array().into_iter().flatten();
-        let labels =
-            annotations.filter(|it| it["author"] != author).filter_map(|it| it["label"].as_str());
-        let table_check = tables.check_meanings_preserved(&old_labelling, &new_labelling, labels);
-        table_check.map_err(|cause| invalid(format!("taxonomy: {cause}")))?;
+        let is_callers = |annotation: &Value| match &program {
+            Some(program) => annotation["tool"] == program.name,
+            None => annotation["author"] == author,
+        };
+        let check_labels = |earlier: &Labelling, of_caller: bool| {
+            let annotations = edited["annotations"].as_array().into_iter().flatten();
+            let annotations = annotations.filter(|it| is_callers(it) == of_caller);
+            let labels = annotations.filter_map(|it| it["label"].as_str());
+            let table_check = tables.check_meanings_preserved(earlier, &new_labelling, labels);
+            table_check.map_err(|cause| invalid(format!("taxonomy: {cause}")))
+        };
+        check_labels(&old_labelling, false)?;
+        // A program does not move people's labels, so its own must mean the same in their table.
+        if let Some(taxonomy) = program.as_ref().and_then(|it| it.taxonomy.as_ref()) {
+            let stated = json!({ "taxonomy": taxonomy });
+            check_labels(&Labelling::of(&stored.version.member, &stated, u64::MAX), true)?;
+        }
         Ok(edited)
     });
     let submission =

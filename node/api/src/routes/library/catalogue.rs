@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
-use precinto_library::{LabelTable, LabelTables, LibraryReport, ReviewState, ScanFilter, ScanPage};
+use precinto_library::{
+    LabelTable, LabelTables, LibraryReport, ReviewState, ScanFilter, ScanOrder, ScanPage,
+    is_hs_code,
+};
 use precinto_ports::LoadProgress;
 use precinto_protocol::records::Category;
 use precinto_records::RecordType::ReferenceData;
@@ -56,6 +59,21 @@ pub(crate) struct ScanParams {
     answered: Option<bool>,
     /// Id of the control result to which the owner has linked the scan.
     control_result: Option<String>,
+    /// A chapter, heading or subheading of the Harmonized System that the scan or one of its
+    /// control results names.
+    hs: Option<String>,
+    /// Whether a control of the cargo found something that images can show, and no person has
+    /// linked or dismissed that result.
+    open_finding: Option<bool>,
+    /// Whether the scan states a threat, although its annotators agreed that it shows nothing.
+    unmarked_threat: Option<bool>,
+    /// `captured` (the default) lists the newest capture first. `score` lists the highest score of
+    /// a classifier first.
+    order: Option<String>,
+    /// Lists one random page of reviewed or adjudicated scans for practice, mostly clean ones. The
+    /// value is the seed of the draw. A partner's scan needs an agreement with the purpose
+    /// `operator-training`, and a licence other than `research`.
+    practice: Option<u32>,
     /// Pagination cursor: `next` from the previous page.
     cursor: Option<String>,
     /// Maximum page size: up to 100, default 50.
@@ -97,12 +115,29 @@ pub(crate) async fn list(
         reference,
         answered,
         control_result,
+        hs,
+        open_finding,
+        unmarked_threat,
+        order,
+        practice,
         cursor,
         limit,
     } = params;
     if let Some(threat) = threat.as_deref().filter(|it| !["none", "unknown"].contains(it)) {
         parse_parameter::<Category>("threat", threat)?;
     }
+    if hs.as_deref().is_some_and(|it| !is_hs_code(it)) {
+        return Err(ApiError::parameter("hs", "must have 2, 4 or 6 digits, without points"));
+    }
+    let order = match (order.as_deref(), practice) {
+        (None, Some(seed)) if cursor.is_none() => ScanOrder::Practice(seed.into()),
+        (_, Some(_)) => {
+            return Err(ApiError::parameter("practice", "cannot be combined with order or cursor"));
+        }
+        (None | Some("captured"), None) => ScanOrder::Captured,
+        (Some("score"), None) => ScanOrder::Score,
+        _ => return Err(ApiError::parameter("order", "must be captured or score")),
+    };
     let text_filters =
         [("member", &member), ("label", &label), ("scanner", &scanner), ("reference", &reference)];
     for (name, text) in text_filters {
@@ -134,6 +169,11 @@ pub(crate) async fn list(
         reference,
         annotated_by,
         control_result,
+        hs,
+        open_finding,
+        unmarked_threat,
+        order,
+        ..ScanFilter::default()
     };
     let page = state.library.scans(tables, filter, after, read_limit(limit)? as usize).await?;
     // The audit trail omits free-text filters, so record the ids of the results instead.

@@ -3,3 +3,4 @@
 pub(crate) mod annotating;
 pub(crate) mod catalogue;
 pub(crate) mod scans;
+pub(crate) mod scores;

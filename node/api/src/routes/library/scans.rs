@@ -1,10 +1,16 @@
 //! Scans with their reviews: one at a time, or all that may be used for training.
 
 use axum::{Json, extract::State};
-use precinto_library::{LabelTables, Labelling, ScanLabels, ScanReview};
+use precinto_library::{
+    LabelTables, Labelling, ScanFinding, ScanLabels, ScanResults, ScanReview, ScanScore,
+};
 use precinto_ports::{RecordSearch, StoredRecord, codes};
-use precinto_protocol::agreements::{Purpose, RecordRef};
-use precinto_records::{Facts, RecordType::ReferenceData, Terms};
+use precinto_protocol::agreements::{Purpose, RecordRef, reading::Content};
+use precinto_records::{
+    Facts,
+    RecordType::{ControlResult, ReferenceData},
+    Terms,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
@@ -30,6 +36,21 @@ pub(crate) struct ScanAnswer {
     labels: ScanLabels,
 }
 
+/// A scan, with what the node knows of its cargo.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ShownScan {
+    #[serde(flatten)]
+    scan: ScanAnswer,
+    /// The findings of the cargo's controls that images can show. Empty unless the caller may read
+    /// control results.
+    findings: Vec<ScanFinding>,
+    /// The HS codes of the scan, and the declared ones of its control results.
+    hs: Vec<String>,
+    /// A classifier's score of the member's own scan.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    score: Option<ScanScore>,
+}
+
 /// Parses the document of a record; `Null` if the node does not hold the document.
 pub(super) fn parse_document(stored: &StoredRecord) -> Result<Value, ApiError> {
     serde_json::from_str(stored.document.as_deref().unwrap_or("null")).map_err(|error| {
@@ -50,7 +71,11 @@ pub(super) async fn run_blocking<T: Send + 'static>(
     tokio::task::spawn_blocking(work).await.map_err(to_api_error)?
 }
 
-fn scan_answer(stored: StoredRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiError> {
+fn scan_answer(
+    stored: StoredRecord,
+    results: &ScanResults,
+    tables: &LabelTables,
+) -> Result<ScanAnswer, ApiError> {
     let document = parse_document(&stored)?;
     let review = match &stored.version.facts {
         Facts::Reference(facts) => {
@@ -58,16 +83,19 @@ fn scan_answer(stored: StoredRecord, tables: &LabelTables) -> Result<ScanAnswer,
         }
         _ => ScanReview::of(&document),
     };
+    let review = review.with_open_finding(results.is_open);
     let labelling = Labelling::of(&stored.version.member, &document, stored.filed_ms);
     let labels = tables.describe_scan_labels(&labelling, &document);
     Ok(ScanAnswer { review, labels, record: stored.try_into()? })
 }
 
 /// Returns the newest version of a scan, with its annotations grouped into objects.
+///
+/// Each control result among the findings is reported to its owner as a read.
 #[utoipa::path(
     get, path = "/v1/library/scans/{id}", operation_id = "show_scan", tag = "library",
     params(("id" = String, Path, description = "Id of the record"), OwnerParams),
-    responses((status = 200, description = "The scan", body = ScanAnswer)),
+    responses((status = 200, description = "The scan", body = ShownScan)),
 )]
 pub(crate) async fn show(
     State(state): State<AppState>,
@@ -75,7 +103,7 @@ pub(crate) async fn show(
     audit: ReadAudit,
     ApiPath(id): ApiPath<String>,
     ApiQuery(params): ApiQuery<OwnerParams>,
-) -> Result<Json<ScanAnswer>, ApiError> {
+) -> Result<Json<ShownScan>, ApiError> {
     check_reader(&caller, ReferenceData)?;
     let id = read_id(&id)?;
     let owner = params.member.unwrap_or_else(|| state.node.member());
@@ -83,8 +111,20 @@ pub(crate) async fn show(
     let stored =
         state.records.show(RecordRef { owner, record_type: ReferenceData, id }, None).await?;
     audit_params["member"] = stored.as_ref().map(|it| it.version.member.as_str()).into();
-    audit.record(audit_params, None, usize::from(stored.is_some()))?;
-    let stored = stored.ok_or_else(|| unknown_record(id))?;
+    let mut joined = state.library.join(Vec::from_iter(stored)).await?.pop();
+    let findings = joined.as_mut().map(|(_, results, _)| std::mem::take(&mut results.findings));
+    let findings = findings.filter(|_| caller.may_read(ControlResult)).unwrap_or_default();
+    let shown_results = Vec::from_iter(findings.iter().filter_map(|finding| {
+        let result = finding.result.as_ref()?;
+        let id = result.id.parse().ok()?;
+        Some(RecordRef { owner: result.member.clone(), record_type: ControlResult, id })
+    }));
+    if !shown_results.is_empty() {
+        audit_params["records"] = shown_results.iter().map(|it| it.id.to_string()).collect();
+    }
+    audit.record(audit_params, None, usize::from(joined.is_some()))?;
+    let (stored, results, score) = joined.ok_or_else(|| unknown_record(id))?;
+    state.records.report_reads(caller.read_context(), Content::Document, shown_results).await?;
     report_reads(
         &*state.records,
         caller.read_context(),
@@ -93,7 +133,9 @@ pub(crate) async fn show(
     )
     .await?;
     let tables = state.records.label_tables().await;
-    run_blocking(move || scan_answer(stored, &tables)).await.map(Json)
+    let hs = Vec::from_iter(results.hs.iter().cloned());
+    let scan = run_blocking(move || scan_answer(stored, &results, &tables)).await?;
+    Ok(Json(ShownScan { scan, findings, hs, score }))
 }
 
 /// Selects a page of training data.
@@ -112,6 +154,9 @@ pub(crate) struct TrainingParams {
 pub(crate) struct TrainingScans {
     /// The records, the newest capture first.
     scans: Vec<ScanAnswer>,
+    /// The page's scans that have an open finding. A model must not learn from them, because they
+    /// may show a threat that nobody has marked.
+    with_open_findings: Vec<ScanAnswer>,
     /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
     /// although more results follow.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -151,7 +196,15 @@ pub(crate) async fn training(
     audit.record(json!({ "type": ReferenceData.name() }), None, page.records.len())?;
     report_reads(&*state.records, caller.training_context(), ReferenceData, &page.records).await?;
     let tables = state.records.label_tables().await;
-    let records = page.records.into_iter();
-    let scans = run_blocking(move || records.map(|it| scan_answer(it, &tables)).collect()).await?;
-    Ok(Json(TrainingScans { scans, next: page.next, excluded: page.excluded_count }))
+    let joined = state.library.join(page.records).await?.into_iter();
+    let answers =
+        move || joined.map(|(it, results, _)| scan_answer(it, &results, &tables)).collect();
+    let answers: Vec<ScanAnswer> = run_blocking(answers).await?;
+    let (with_open_findings, scans) = answers.into_iter().partition(|it| it.review.open_finding);
+    Ok(Json(TrainingScans {
+        scans,
+        with_open_findings,
+        next: page.next,
+        excluded: page.excluded_count,
+    }))
 }

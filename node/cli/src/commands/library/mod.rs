@@ -6,10 +6,11 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand, value_parser};
 use precinto_client::{
-    Client, ClientError,
-    types::{LibraryReport, ScanPage, ScanQuery},
+    Client, ClientError, Request,
+    types::{LibraryReport, ScanPage},
 };
 use precinto_wire::additions;
+use serde::Serialize;
 
 use crate::{
     exit::Failure,
@@ -36,11 +37,11 @@ pub enum LibraryCommand {
         few: u32,
     },
     /// List scans, the newest capture first
-    List(List),
+    List(Box<List>),
 }
 
-/// Options of `library list`.
-#[derive(Debug, Args)]
+/// Options of `library list`. Each has the name of its query parameter.
+#[derive(Debug, Args, Serialize)]
 pub struct List {
     /// Only scans of this member
     #[arg(long)]
@@ -64,6 +65,21 @@ pub struct List {
     /// Only scans whose reference or original file name contains this text, in upper or lower case
     #[arg(long, value_name = "TEXT")]
     reference: Option<String>,
+    /// Only scans of goods with this HS chapter, heading or subheading, in the scan or in one of
+    /// its control results
+    #[arg(long, value_name = "CODE")]
+    hs: Option<String>,
+    /// Only scans whose cargo had a finding that nobody has linked or dismissed
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    open_finding: bool,
+    /// Only scans that state a threat, although their annotators saw nothing
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unmarked_threat: bool,
+    /// List the newest capture first (the default), or a classifier's highest score
+    #[arg(long, value_parser = ["captured", "score"])]
+    order: Option<String>,
     /// Continue an earlier list from the cursor that it printed
     #[arg(long, allow_hyphen_values = true)]
     cursor: Option<String>,
@@ -89,22 +105,8 @@ pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow
             }
         }
         LibraryCommand::List(list) => {
-            let List { member, nature, threat, label, scanner, review, reference, cursor, limit } =
-                list;
-            let limit = Some(limit);
-            let query = ScanQuery {
-                member,
-                nature,
-                threat,
-                label,
-                scanner,
-                review,
-                reference,
-                cursor,
-                limit,
-            };
-            let page =
-                when_indexed(client, || client.scans(&query), |it: &ScanPage| it.indexing).await?;
+            let request = || client.call(Request::<()>::Get, &["v1", "library", "scans"], &list);
+            let page = when_indexed(client, request, |it: &ScanPage| it.indexing).await?;
             if json {
                 output::json(&page)
             } else {
@@ -152,6 +154,7 @@ fn print_page(page: &ScanPage, extra_fields: &additions::ScanPage) {
         "LABELS",
         "SCANNER",
         "REVIEW",
+        "SCORE",
     ]);
     for (scan, extra_fields) in page.scans.iter().zip(&extra_fields.scans) {
         let mut reference = scan.reference.as_deref().unwrap_or("-").to_owned();
@@ -164,11 +167,15 @@ fn print_page(page: &ScanPage, extra_fields: &additions::ScanPage) {
         let images = scan.images.to_string();
         let labels = scan.labels.join(", ");
         let threats = match extra_fields.clean {
+            _ if extra_fields.open_finding => {
+                [&scan.threats[..], &["open finding".into()]].concat().join(", ")
+            }
             Some(true) => "none".into(),
             Some(false) if scan.threats.is_empty() => "unknown".into(),
             _ => scan.threats.join(", "),
         };
-        let cells: [&str; 10] = [
+        let score = extra_fields.score.as_ref().map_or("-".into(), |it| format!("{:.2}", it.value));
+        let cells: [&str; 11] = [
             &scan.id,
             &scan.member,
             &reference,
@@ -179,6 +186,7 @@ fn print_page(page: &ScanPage, extra_fields: &additions::ScanPage) {
             &labels,
             scanner,
             &scan.review,
+            &score,
         ];
         table.row(cells.map(plain));
     }

@@ -90,14 +90,15 @@ impl Shared {
         let load_indexes =
             startup::load_indexes(exchange.clone(), search.clone(), analytics.clone());
         owner::spawn_task("startup", load_indexes);
-        let library = Library::start(exchange.clone());
         let records = Arc::new(RecordService::open(
             config,
             node.clone(),
             self.host.accounts.clone(),
-            exchange,
+            exchange.clone(),
             arrivals,
         )?);
+        let library =
+            Library::start(exchange, RecordService::clone(&records), self.siblings.clone());
         Ok(precinto_api::router(ApiConfig {
             decoder: &crate::decoding::UPLOAD_DECODER,
             webhooks: Webhooks::new(

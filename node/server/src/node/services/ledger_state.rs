@@ -186,6 +186,34 @@ impl LedgerState {
         Ok(self.contract_id(contract_of(record_type))?.and_then(|it| try_key(it, &components)))
     }
 
+    /// Returns the newest version of each record of a type that has a lookup tag.
+    pub(in crate::node) fn tagged(
+        &self,
+        record_type: RecordType,
+        tag: &Hash,
+    ) -> Result<Vec<Version<Facts>>, NodeError> {
+        let Some(contract) = self.contract_id(contract_of(record_type))? else {
+            return Ok(Vec::new());
+        };
+        let prefix = key(contract, &[precinto_protocol::records::TAG, tag.as_bytes()]);
+        let mut versions = Vec::new();
+        let mut after = None;
+        loop {
+            let page = or_internal(self.state.scan(&prefix, after.as_ref(), PAGE_SIZE))?;
+            for (entry, _) in &page {
+                // The key continues with the record's owner and id.
+                let [owner, id] = &Vec::from_iter(entry.components().skip(2))[..] else { continue };
+                let owner = or_internal(String::from_utf8(owner.clone()))?;
+                let id = RecordId(or_internal(id[..].try_into())?);
+                versions.extend(self.version(&RecordRef { owner, record_type, id })?);
+            }
+            if page.len() < PAGE_SIZE {
+                return Ok(versions);
+            }
+            after = page.into_iter().last().map(|(key, _)| key);
+        }
+    }
+
     /// Returns the id of a member's active model.
     ///
     /// # Errors

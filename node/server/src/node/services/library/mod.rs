@@ -1,32 +1,45 @@
 //! The X-ray library: an in-memory catalogue of the scans that the member may use, and their
 //! previews.
 
+mod marks;
 mod previews;
+pub(in crate::node) mod results;
+mod scores;
 mod tables;
+mod tracker;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
-
-use precinto_library::{
-    Catalogue, LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage,
-    UnsharedImages, threats,
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
 };
-use precinto_ports::{LibraryPort, NodeError, PortFuture};
+
+use parking_lot::Mutex;
+use precinto_library::{
+    Catalogue, LabelTables, LibraryReport, PreviewSize, ScanCargo, ScanFilter, ScanKey, ScanPage,
+    ScanResults, ScanScore, UnsharedImages, images_key, threats,
+};
+use precinto_member::store::Siblings;
+use precinto_ports::{LibraryPort, NodeError, PortFuture, StoredRecord};
 use precinto_protocol::{
     agreements::RecordRef,
     hash::Hash,
-    records::{Version, reference::Modality},
+    records::{RecordId, reference::Modality},
 };
-use precinto_records::{Facts, RecordType};
-use serde_json::Value;
+use precinto_records::{Facts, RecordType::ReferenceData};
 use tokio::{sync::Semaphore, time::sleep};
 
-use self::previews::{MAX_RENDERS, Thumbnails};
+use self::{previews::MAX_RENDERS, scores::Scores, tracker::JoinedScans};
 use super::{
-    exchange::{AgreementView, Basis, Exchange},
+    exchange::{AgreementView, Exchange},
+    follower::Live,
     ledger_state::LedgerState,
-    projection::{Live, Projection},
+    records::RecordService,
 };
-use crate::node::owner;
+use crate::node::{owner, port::internal};
 
 /// Interval at which the catalogue is updated from the ledger between requests.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
@@ -34,70 +47,37 @@ const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
 /// Pause after a failed update, so that a damaged vault does not flood the log.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
-/// The catalogue, and the cached thumbnails. Removing a scan also removes its thumbnails.
-#[derive(Default)]
-struct Scans {
-    catalogue: Catalogue,
-    thumbnails: Thumbnails,
-}
-
-impl Projection for Scans {
-    const NAME: &str = "scans";
-    const TYPE: RecordType = RecordType::ReferenceData;
-
-    /// The document, its withheld fields, and the time at which it was filed.
-    type Read = (Value, Vec<String>, u64);
-    type Item = Option<ScanKey>;
-
-    fn basis<'a>(
-        exchange: &Exchange,
-        agreement_view: &'a AgreementView,
-        version: &Version<Facts>,
-    ) -> Result<Option<Basis<'a>>, NodeError> {
-        let basis = exchange.basis(agreement_view, (Self::TYPE, version), None)?;
-        if version.endorsed_by.is_empty() {
-            return Ok(basis);
-        }
-        // A partner that agrees with the annotations is listed in `endorsed_by`, and adds a version
-        // with the same document. Use the time at which the document was filed, not the time of
-        // that version.
-        let filed_ms = agreement_view.ledger.filing_of(Self::TYPE, version)?.recorded_ms;
-        Ok(basis.map(|it| it.filed_at(filed_ms)))
-    }
-
-    fn read(version: &Version<Facts>, document: &Value, basis: Basis<'_>) -> Self::Read {
-        (document.clone(), basis.withheld().into(), basis.filed_ms.unwrap_or(version.recorded_ms))
-    }
-
-    fn include(
-        &mut self,
-        version: &Version<Facts>,
-        (document, withheld, filed_ms): Self::Read,
-    ) -> Self::Item {
-        self.catalogue.add(version, &document, &withheld, filed_ms)
-    }
-
-    fn exclude(&mut self, _: &str, item: Self::Item) {
-        if let Some(key) = item {
-            self.catalogue.remove(&key);
-            self.thumbnails.forget(&key.member, key.id);
-        }
-    }
-}
-
 /// The library of one channel.
 pub(in crate::node) struct Library {
     exchange: Arc<Exchange>,
-    /// The projection of the scans, built at the first request.
-    scans: Live<Scans>,
+    /// The catalogue, built at the first request, or as soon as the member owns a scan.
+    scans: Live<JoinedScans>,
+    /// Whether anyone has listed the scans since the start.
+    is_listed: AtomicBool,
+    scores: Scores,
+    /// The reason why the last attempt to mark a scan failed.
+    marking_obstacle: Mutex<Option<String>>,
     render_permits: Arc<Semaphore>,
 }
 
 impl Library {
-    pub(in crate::node) fn start(exchange: Arc<Exchange>) -> Arc<Library> {
+    pub(in crate::node) fn start(
+        exchange: Arc<Exchange>,
+        records: RecordService,
+        siblings: Siblings,
+    ) -> Arc<Library> {
         let scans = Live::new(exchange.clone());
         let render_permits = Arc::new(Semaphore::new(MAX_RENDERS));
-        let library = Arc::new(Library { exchange, scans, render_permits });
+        let library = Arc::new(Library {
+            scores: Scores::new(exchange.clone(), siblings.store.clone()),
+            exchange,
+            scans,
+            is_listed: AtomicBool::default(),
+            marking_obstacle: Mutex::default(),
+            render_permits,
+        });
+        owner::spawn_task("scan marks", library.clone().keep_marks_right(records, siblings));
+        owner::spawn_task("scan scores", library.scores.clone().erase_with_scans());
         owner::spawn_task("library", library.clone().update_catalogue());
         owner::spawn_task("labels", tables::follow(library.exchange.clone()));
         owner::spawn_task("thumbnails", library.clone().prerender_thumbnails());
@@ -127,8 +107,11 @@ impl LibraryPort for Library {
     ) -> PortFuture<'_, ScanPage> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
+            self.is_listed.store(true, Ordering::Relaxed);
             let (scans, is_current) = self.scans.latest().await?;
+            let scores = self.scores.clone();
             let page = owner::blocking(move || {
+                let filter = ScanFilter { scores: scores.all(), ..filter };
                 scans.catalogue.page(&tables, &filter, after.as_ref(), limit)
             });
             Ok(ScanPage { indexing: !is_current, ..page.await })
@@ -159,6 +142,45 @@ impl LibraryPort for Library {
         })
     }
 
+    fn join(
+        &self,
+        scans: Vec<StoredRecord>,
+    ) -> PortFuture<'_, Vec<(StoredRecord, ScanResults, Option<ScanScore>)>> {
+        let exchange = self.exchange.clone();
+        let scores = self.scores.clone();
+        Box::pin(owner::blocking(move || {
+            let agreements = AgreementView::newest(&exchange.ledger, &exchange.member)?;
+            let scores = scores.all();
+            let join = |scan: StoredRecord| {
+                let document = serde_json::from_str(scan.document.as_deref().unwrap_or("null"));
+                let document = document.map_err(|error| internal(&error.into()))?;
+                let version = &scan.version;
+                if scan.document.is_none() {
+                    return Ok((scan, ScanResults::default(), None));
+                }
+                let cargo = ScanCargo::read(version, &document, &scan.withheld);
+                let (results, _) =
+                    results::join(&exchange, &agreements, (&version.member, &cargo))?;
+                let score =
+                    scores.get(&version.member, version.id, &images_key(&document)).cloned();
+                Ok((scan, results, score))
+            };
+            scans.into_iter().map(join).collect()
+        }))
+    }
+
+    fn store_scores(&self, scores: Vec<(RecordId, ScanScore)>) -> PortFuture<'_, ()> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let store = self.scores.clone();
+            owner::blocking(move || store.set(scores)).await
+        })
+    }
+
+    fn unmarked_scans(&self) -> Option<String> {
+        self.marking_obstacle.lock().clone()
+    }
+
     fn preview(&self, record: RecordRef, file: Hash, size: PreviewSize) -> PortFuture<'_, Vec<u8>> {
         Box::pin(self.cached_preview(record, file, size))
     }
@@ -171,13 +193,13 @@ fn count_unshared_images(
 ) -> Result<Vec<UnsharedImages>, NodeError> {
     let mut counts: BTreeMap<(String, &'static str), u64> = BTreeMap::new();
     let ledger = LedgerState::newest(&exchange.ledger)?;
-    ledger.each_record_after(Scans::TYPE, None, None, |version| {
+    ledger.each_record_after(ReferenceData, None, None, |version| {
         if let Facts::Reference(facts) = &version.facts
             && facts.modality == Modality::XRay
             && version.withdrawn.is_none()
             && version.member != exchange.member
             && !catalogue.has(&version.member, version.id)
-            && !ledger.has_expired(&exchange.member, (Scans::TYPE, &version))?
+            && !ledger.has_expired(&exchange.member, (ReferenceData, &version))?
         {
             for threat in threats(facts.categories.iter().map(|it| it.name())) {
                 *counts.entry((version.member.clone(), threat)).or_default() +=

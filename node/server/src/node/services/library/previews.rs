@@ -1,6 +1,6 @@
 //! Rendering of previews, and the cache of thumbnails.
 
-use std::{collections::VecDeque, sync::Arc, time::Duration};
+use std::{collections::VecDeque, sync::Arc, sync::atomic::Ordering, time::Duration};
 
 use parking_lot::Mutex;
 use precinto_exchange::CHUNK_BYTES;
@@ -114,7 +114,7 @@ impl Library {
     pub(super) async fn prerender_thumbnails(self: Arc<Self>) {
         loop {
             sleep(PRERENDER_INTERVAL).await;
-            if self.scans.is_in_use().await
+            if self.is_listed.load(Ordering::Relaxed)
                 && let Err(error) = self.prerender_newest().await
             {
                 tracing::debug!(%error, "failed to render thumbnails in advance");

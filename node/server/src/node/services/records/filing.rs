@@ -120,6 +120,8 @@ pub(super) struct FilingOptions {
     pub(super) officer: OnBehalf,
     /// Whether one invalid document prevents the filing of all others.
     pub(super) strict: bool,
+    /// Whether the node itself changes the mark of a scan. That needs no approval.
+    pub(super) is_mark: bool,
 }
 
 /// The documents and proposals to store in the vault before any call is submitted.
@@ -160,7 +162,7 @@ impl Inner {
             return validation_results.into_iter().map(refused).collect();
         }
         let needs_approval = match self.needs_approval(record_type) {
-            Ok(needs_approval) => needs_approval,
+            Ok(needs_approval) => needs_approval && !options.is_mark,
             Err(error) => return refuse_all(error),
         };
         let _guard = needs_approval.then(|| self.proposal_lock.lock());
@@ -252,7 +254,7 @@ impl Inner {
     fn draft_one(
         &self,
         (record, submitted): (&Record, &Submission),
-        FilingOptions { officer, .. }: FilingOptions,
+        FilingOptions { officer, is_mark, .. }: FilingOptions,
         (ledger, keys): (&LedgerState, &IdKeys),
         writes: &mut PendingWrites,
     ) -> Result<Draft, FilingError> {
@@ -280,6 +282,9 @@ impl Inner {
             _ => {}
         }
         current.as_ref().map_or(Ok(()), |it| self.check_label_meanings(ledger, record, it))?;
+        if let Some(current) = current.as_ref().filter(|_| !is_mark) {
+            self.check_scan_correction(record, current)?;
+        }
         let needs_approval = writes.needs_approval;
         if needs_approval {
             if writes.proposals.iter().any(|it| it.record.id == id) {
@@ -363,7 +368,7 @@ impl Inner {
         ))
     }
 
-    fn lookup_tags(&self, record: &Record) -> Vec<Hash> {
+    pub(super) fn lookup_tags(&self, record: &Record) -> Vec<Hash> {
         let identifiers = record.identifiers();
         let tag =
             |(scheme, identifier): &(precinto_protocol::records::ConsignmentScheme, String)| {

@@ -56,6 +56,7 @@ use precinto_records::{Checker, Facts, RecordType};
 use tokio::sync::watch;
 use zeroize::Zeroizing;
 
+pub(in crate::node) use self::scans::Mark;
 use self::sending::RecentChanges;
 use super::{
     exchange::{Access, AgreementView, Exchange, Subject},

@@ -54,22 +54,8 @@ impl RecordsPort for RecordService {
         documents: Vec<Submission>,
         strict: bool,
     ) -> BoxFuture<'_, Vec<Result<AcceptedChange, FilingError>>> {
-        Box::pin(async move {
-            let keys = match self.0.exchange.id_keys().await {
-                Ok(keys) => keys,
-                Err(error) => return vec![Err(error.into()); documents.len()],
-            };
-            let options = FilingOptions { officer, strict };
-            let change_digest = |submission: &Submission| {
-                let text = submission.as_written();
-                digest("file", record_type, submission.follows, &[text.as_bytes()])
-            };
-            let digests = documents.iter().map(change_digest).collect();
-            self.submit_changes(digests, move |inner, pending| {
-                Ok((officer, inner.draft((options, &keys), record_type, &documents, pending)))
-            })
-            .await
-        })
+        let options = FilingOptions { officer, strict, is_mark: false };
+        Box::pin(self.file_documents(options, record_type, documents))
     }
 
     fn filing_warnings(

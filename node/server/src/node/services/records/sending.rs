@@ -23,7 +23,7 @@
 use std::{collections::HashMap, time::Duration};
 
 use parking_lot::Mutex;
-use precinto_ports::{AcceptedChange, FilingError, KeyedLock, OfficerCall, Wait};
+use precinto_ports::{AcceptedChange, FilingError, KeyedLock, OfficerCall, Submission, Wait};
 use precinto_protocol::{
     hash::{Hash, tagged},
     outcome::Status,
@@ -34,7 +34,7 @@ use tracing::Instrument;
 
 use super::{
     Inner, RecordService,
-    filing::{Draft, Step},
+    filing::{Draft, FilingOptions, Step},
     internal,
 };
 
@@ -87,6 +87,28 @@ pub(super) fn digest(
 type DraftBatch = (OnBehalf, Vec<Result<Draft, FilingError>>);
 
 impl RecordService {
+    /// Validates, stores and sends documents, and returns one result for each.
+    pub(super) async fn file_documents(
+        &self,
+        options: FilingOptions,
+        record_type: RecordType,
+        documents: Vec<Submission>,
+    ) -> Vec<Result<AcceptedChange, FilingError>> {
+        let keys = match self.0.exchange.id_keys().await {
+            Ok(keys) => keys,
+            Err(error) => return vec![Err(error.into()); documents.len()],
+        };
+        let change_digest = |submission: &Submission| {
+            let text = submission.as_written();
+            digest("file", record_type, submission.follows, &[text.as_bytes()])
+        };
+        let digests = documents.iter().map(change_digest).collect();
+        self.submit_changes(digests, move |inner, pending| {
+            Ok((options.officer, inner.draft((options, &keys), record_type, &documents, pending)))
+        })
+        .await
+    }
+
     /// Drafts and sends changes, and returns one result for each of `digests`. For each change,
     /// `draft` gets the result of an equal change that is still pending, if there is one.
     pub(super) async fn submit_changes(
