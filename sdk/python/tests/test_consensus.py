@@ -8,6 +8,7 @@ import pytest
 from precinto.annotations import from_coco, from_json, standing
 from precinto.annotations.__main__ import main
 from precinto.annotations._consensus import objects_of
+from precinto.annotations._proposals import split
 from precinto.annotations.reading import read_json
 
 VECTORS = json.loads((Path(__file__).parents[3] / "schemas/vectors/consensus.json").read_text())
@@ -20,9 +21,10 @@ def record(name):
 
 @pytest.mark.parametrize("name", CASES)
 def test_the_consensus_is_that_of_the_node(name, caplog):
-    text = record(name)
+    answered, _ = split(json.loads(record(name)))
+    text = json.dumps(answered)
     case = CASES[name]
-    stated = case["record"].get("consensus")
+    stated = answered.get("consensus")
     objects = objects_of(read_json(text), from_json(text))
     assert [it.id for found in objects for it in found.consensus_annotations(stated) or []] == case["holds"]
     undecided = [

@@ -543,3 +543,9 @@ def test_a_partners_scan_is_traced_to_the_registered_model(network, tmp_path):
     assert scan["id"] in command(network, "verify", proof)
     command(network, "model", "show", "images/1", "--model-file", file)
     assert file.read_bytes() == (model / "model.safetensors").read_bytes()
+
+    assert main(["predict", str(model), *node]) == 0
+    scans = json.loads(command(network, "library", "list", "--order", "score", "--json"))["scans"]
+    values = [it["score"]["value"] for it in scans[:12]]
+    assert (values, {it["member"] for it in scans[:12]}) == (sorted(values, reverse=True), {OWN})
+    assert {(it["version"], "score" in it) for it in scans[12:]} == {(1, False)}

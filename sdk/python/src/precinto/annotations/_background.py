@@ -20,8 +20,10 @@ def without_doubtful_images(
     new_positions: dict[int, int] = {}
     for position, shapes in enumerate(consensus.by_image()):
         name = consensus.images[position].name
-        if position in contested_images or (contested_images and not shapes):
-            doubt: str | None = "the scan is contested"
+        if root["open_finding"].value:
+            doubt: str | None = "a control found something that the scan does not state"
+        elif position in contested_images or (contested_images and not shapes):
+            doubt = "the scan is contested"
         else:
             doubt = None if shapes else _reason_to_doubt(root, consensus, annotator_count)
         if doubt:

@@ -10,6 +10,7 @@ from fractions import Fraction
 
 from precinto.annotations._background import without_doubtful_images
 from precinto.annotations._consensus import ScanObject, annotators_of, objects_of
+from precinto.annotations._proposals import Document, attach, split
 from precinto.annotations.agreement import HALF
 from precinto.annotations.reading import LOG, AnnotationError, read_json
 from precinto.annotations.records import AnnotationSet, Review, from_json
@@ -42,6 +43,7 @@ def adjudicate(
 
     `least` is the minimum overlap (IoU) at which two shapes count as one object.
     """
+    record, proposals = _without_proposals(record)
     root = read_json(record)
     annotation_set = from_json(record)
     scan_objects = objects_of(root, annotation_set, least)
@@ -81,7 +83,7 @@ def adjudicate(
     }
     document["adjudication"] = {name: it for name, it in decision.items() if it is not None}
     # `default=str` writes decimals as strings, which is how records store them.
-    return json.dumps(document, ensure_ascii=False, indent=1, default=str) + "\n"
+    return json.dumps(attach(document, proposals), ensure_ascii=False, indent=1, default=str) + "\n"
 
 
 def standing(text: str | bytes) -> AnnotationSet:
@@ -93,8 +95,12 @@ def standing(text: str | bytes) -> AnnotationSet:
     does not count it yet. Omitted objects are logged, unless a reviewer rejected them.
 
     An image of a record is omitted if it has a contested object. An image without annotations is omitted
-    unless it is known to show no object. `AnnotationError` lists all problems.
+    unless it is known to show no object. A program's proposals in a record are omitted, and so is a scan
+    with the mark `open_finding`. `AnnotationError` lists all problems.
     """
+    text, proposals = _without_proposals(text)
+    if proposals:
+        LOG.warning("left out the proposals of programs: %d; --rejected exports them", len(proposals))
     root = read_json(text)
     annotation_set = from_json(text)
     consensus = root["consensus"].value
@@ -152,6 +158,17 @@ def standing(text: str | bytes) -> AnnotationSet:
     return without_doubtful_images(
         root, accepted_set, contested_images, annotators_of(root, annotation_set)
     )
+
+
+def _without_proposals(text: str | bytes) -> tuple[str | bytes, list[Document]]:
+    """Splits the proposals off a record. An annotation file, which has no digests, keeps them."""
+    root = read_json(text)
+    # This reports a malformed document before the split reads it.
+    from_json(text)
+    if not any(it["sha256"].value for it in root["images"].items()):
+        return text, []
+    answered, proposals = split(root.value)
+    return json.dumps(answered, default=str) if proposals else text, proposals
 
 
 def _unknown_id_errors(annotation_set: AnnotationSet, ids: Iterable[str]) -> list[str]:

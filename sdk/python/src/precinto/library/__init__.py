@@ -15,6 +15,7 @@ from precinto.library.types import (
     ScanOutline,
     ScanQuestion,
     ScanReview,
+    ScanScore,
     ScanTable,
     TrainingPage,
 )
@@ -29,6 +30,7 @@ __all__ = [
     "ScanOutline",
     "ScanQuestion",
     "ScanReview",
+    "ScanScore",
     "ScanTable",
     "TrainingPage",
 ]

@@ -96,7 +96,7 @@ def _list_entries(client: Client, selection: Selection, summary: Summary) -> lis
     def scans() -> Iterator[Scan]:
         for page in client.library.training_pages():
             summary.not_shared += page.excluded
-            yield from page.scans
+            yield from (*page.scans, *page.with_open_findings)
 
     initial_coverage = client.reference_data.coverage(purpose=Purpose.RISK_MODEL_TRAINING)
     entries: dict[tuple[str, str], Entry] = {}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import count
 from pathlib import Path
 from typing import Any, Unpack
@@ -31,6 +31,8 @@ from precinto.waiting import wait_query
 
 _LIBRARY = ("v1", "library")
 _SCANS = (*_LIBRARY, "scans")
+_MAX_SCORES = 1000
+"""Maximum number of scores in one request."""
 
 
 class Library:
@@ -65,7 +67,18 @@ class Library:
     def training_pages(self) -> Iterator[TrainingPage]:
         """Lists the member's records and those shared for training. Each read is reported to the owner."""
         for page in self._pages((*_LIBRARY, "training"), {}):
-            yield TrainingPage(scans=tuple(map(_read_scan, page["scans"])), excluded=page["excluded"])
+            yield TrainingPage(
+                scans=tuple(map(_read_scan, page["scans"])),
+                excluded=page["excluded"],
+                with_open_findings=tuple(map(_read_scan, page.get("with_open_findings", ()))),
+            )
+
+    def store_scores(self, model: str, scores: Mapping[str, tuple[str, float]]) -> None:
+        """Stores a classifier's highest label and score for some of the member's scans, by their ids."""
+        scans = [{"id": key, "label": label, "value": value} for key, (label, value) in scores.items()]
+        for start in range(0, len(scans), _MAX_SCORES):
+            form = {"model": model, "scans": scans[start : start + _MAX_SCORES]}
+            self._transport.write(*_LIBRARY, "scores", method="PUT", form=form)
 
     def terms(self, agreement: str) -> AgreedTerms:
         """Returns an agreement's purposes and withheld fields.
@@ -112,22 +125,33 @@ class Library:
         annotations: Iterable[Annotation],
         *,
         taxonomy: tuple[str, str] | None = None,
+        tool: str | None = None,
         wait: float | None = WAIT,
     ) -> Filing:
         """Replaces the caller's annotations on one of the member's scans.
 
         Only image, label and shape of each annotation are used. An empty list means that the caller sees no
-        object. Raises `not-newest` if `version` is outdated.
+        object. Raises `not-newest` if `version` is outdated, and `invalid-field` after an adjudication.
+
+        With `tool`, or if all annotations name the same tool, the shapes and their confidences replace that
+        program's proposals instead. Proposals have no vote.
 
         `taxonomy` is the label table's name (`OWNER/NAME` for a partner's table) and version. It is
         required if there are shapes and the record has no table yet. Passing a different table moves the
         scan to that table. The move raises `invalid-field` if it would change the meaning of another
         person's label.
         """
+        annotations = list(annotations)
+        tools = {it.tool for it in annotations}
+        if tool is None and len(tools) > 1 and None not in tools:
+            message = "the annotations name several tools; send the proposals of each tool separately"
+            raise ValueError(message)
+        tool = tool or (tools.pop() if len(tools) == 1 else None)
         form = {
             "version": version,
             "taxonomy": _taxonomy(taxonomy),
-            "annotations": _annotations_json(annotations),
+            "annotations": _annotations_json(annotations, *(["confidence"] if tool else [])),
+            "tool": tool,
         }
         return self._submit_review("PUT", (id, "annotations"), form, wait)
 
@@ -187,9 +211,9 @@ def _taxonomy(taxonomy: tuple[str, str] | None) -> dict[str, str] | None:
     return {"table": taxonomy[0], "version": taxonomy[1]} if taxonomy else None
 
 
-def _annotations_json(annotations: Iterable[Annotation]) -> list[dict[str, Any]]:
-    entries = map(annotation_json, annotations)
-    return [{name: it[name] for name in ("image", "label", "shape")} for it in entries]
+def _annotations_json(annotations: Iterable[Annotation], *further_fields: str) -> list[dict[str, Any]]:
+    fields = ("image", "label", "shape", *further_fields)
+    return [{name: it[name] for name in fields if name in it} for it in map(annotation_json, annotations)]
 
 
 def _read_scan(response: Any) -> Scan:

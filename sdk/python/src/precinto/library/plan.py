@@ -26,6 +26,7 @@ class Reason(StrEnum):
     OTHER_TAXONOMY = "other-taxonomy"
     UNREVIEWED = "unreviewed"
     UNSETTLED = "unsettled"
+    OPEN_FINDING = "open-finding"
     NOT_ANNOTATED = "not-annotated"
     IMAGE_WITHHELD = "image-withheld"
     UNSUPPORTED_FORMAT = "unsupported-format"

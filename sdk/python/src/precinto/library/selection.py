@@ -122,7 +122,12 @@ class Selection:
             raise LeftOutError(Reason.RESEARCH_LICENCE, "the licence allows only research; see --research")
         if _hides_annotations(self._withheld_fields(record)) or not _has_annotations_of(record, document):
             raise LeftOutError(Reason.ANNOTATIONS_WITHHELD, "the agreement withholds annotations")
-        if not document.get("annotations"):
+        if scan.review.open_finding:
+            detail = (
+                "a control of the cargo found something, and nobody has linked or dismissed that result"
+            )
+            raise LeftOutError(Reason.OPEN_FINDING, detail)
+        if not scan.review.objects:
             return
         if scan.review.truncated:
             raise LeftOutError(Reason.UNSETTLED, "the scan has too many overlapping shapes to compare")

@@ -25,6 +25,7 @@ _EXPLANATIONS = {
     Reason.OTHER_TAXONOMY: "a label is not known to mean the same as in the set's table",
     Reason.UNREVIEWED: "one answer and no review; --unreviewed includes them",
     Reason.UNSETTLED: "an object awaits adjudication",
+    Reason.OPEN_FINDING: "a control found something; link or dismiss its result",
     Reason.NOT_ANNOTATED: (
         "not examined, or a threat is not marked; --unannotated includes unexamined scans stated clean"
     ),

@@ -49,6 +49,23 @@ class ScanQuestion(TypedDict, total=False):
     """Whether the caller has annotated the scan, or marked it as empty."""
     control_result: str
     """Id of the member's control result to which the scan is linked."""
+    hs: str
+    """A chapter, heading or subheading that the scan or one of its control results names."""
+    open_finding: bool
+    """Whether the cargo had a finding that nobody has linked or dismissed."""
+    unmarked_threat: bool
+    """Whether the scan states a threat, although its annotators saw nothing."""
+    order: str
+    """`captured` (the default), or `score` for a classifier's highest score first."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ScanScore:
+    """A classifier's highest score of a scan."""
+
+    model: str
+    label: str
+    value: float
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -78,6 +95,11 @@ class ScanOutline:
     """Whether the scan is known to show no threat."""
     file_name: str | None = None
     """The original file's name or relative path, which only the owner sees."""
+    open_finding: bool = False
+    """Whether the cargo had a finding that nobody has linked or dismissed."""
+    proposals: int = 0
+    """Number of shapes that programs have proposed."""
+    score: ScanScore | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -116,6 +138,10 @@ class ScanReview:
     """Whether the scan is known to show no threat."""
     authors: tuple[str, ...] = ()
     """Pseudonyms of the people who are known to have examined the scan, except the adjudicator."""
+    open_finding: bool = False
+    """Whether the cargo had a finding that nobody has linked or dismissed."""
+    proposals: tuple[str, ...] = ()
+    """Ids of the annotations that programs have proposed. They belong to no object."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -166,6 +192,8 @@ class TrainingPage:
     scans: tuple[Scan, ...]
     excluded: int
     """Number of records that were omitted from this page because they are not shared for training."""
+    with_open_findings: tuple[Scan, ...] = ()
+    """The page's other scans. They may show a threat that nobody has marked, so do not train on them."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

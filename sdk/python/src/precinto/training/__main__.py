@@ -28,7 +28,18 @@ _INSTALL = """Install PyTorch's CPU build first, which saves gigabytes of CUDA l
 
 def main(arguments: list[str]) -> int:
     """Runs the command."""
-    args = _parser().parse_args(arguments)
+    parser = _parser()
+    args, rest = parser.parse_known_args(arguments)
+    # argparse leaves the images that follow an option, because the list of images may be empty.
+    if args.command != "predict" or any(it.startswith("-") for it in rest):
+        args = parser.parse_args(arguments)
+    else:
+        args.images += map(Path, rest)
+    if args.command == "predict":
+        if bool(args.images) == bool(args.node) or bool(args.node) != bool(args.token_file):
+            parser.error("predict needs either images, or --node and --token-file")
+        if args.node and args.bit_depth:
+            parser.error("--bit-depth does not apply to --node, because each record states its bit depth")
     return run(lambda: _train(args) if args.command == "train" else _predict(args), "training")
 
 
@@ -72,6 +83,13 @@ def _predict(args: argparse.Namespace) -> int:
 
     model = Model.read(args.model)
     backbone = model.load_backbone(args.backbone)
+    if args.node:
+        from precinto.training._library import score_library  # noqa: PLC0415 - needs optional packages
+
+        scored, failed = score_library(model, backbone, args)
+        text = f"Scans with a score of this classifier: {scored} of {scored + failed}."
+        print(json.dumps({"scored": scored, "failed": failed}) if args.json else text)
+        return 1 if failed else 0
     status = 0
     for path in args.images:
         try:
@@ -123,10 +141,14 @@ def _parser() -> argparse.ArgumentParser:
         "predict",
         help="score images",
         description="Print a score from 0 to 1 for each image and label. Scores rank images;"
-        " they are not calibrated probabilities.",
+        " they are not calibrated probabilities. With --node, score your administration's scans instead,"
+        " and store each scan's highest score in the library.",
     ).add_argument
     add("model", type=Path, metavar="MODEL", help="the model's directory, or its file model.safetensors")
-    add("images", type=Path, nargs="+", metavar="IMAGE", help="PNG, TIFF or JPEG file")
+    add("images", type=Path, nargs="*", metavar="IMAGE", help="PNG, TIFF or JPEG file")
+    add("--node", metavar="URL", help="address of the administration's node")
+    add("--token-file", type=Path, help="file with the account's token")
+    add("--ca-file", help="PEM file of the node's CA (default: $PRECINTO_CA_FILE)")
     add(
         "--bit-depth",
         type=int,

@@ -6,9 +6,10 @@ The parameter `asked` holds the parsed command-line arguments.
 from __future__ import annotations
 
 from argparse import Namespace
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from precinto import Client
+from precinto.annotations._proposals import attach, split
 from precinto.library.intake._additions import ADDITIONS
 from precinto.library.intake._correcting import Merge
 from precinto.library.intake._edits import Past
@@ -119,10 +120,24 @@ def compare(
     item.reference = stored_document["reference"]
     if stored.result is Result.WITHDRAWN:
         return item.end(stored.result)
+    is_program = asked.tool and not asked.reviewed
+    if is_program and stored.result is Result.PRESENT and (was_filed_another_way or not correct):
+        # The scan gets only the program's proposals.
+        return item.end(stored.result)
     if was_filed_another_way:
         item.note("is part of a scan that was filed in another way; this input was not applied to it")
         return item.end(stored.result)
-    merge = Merge(item, stored.document, stored.past, asked, is_endorsed=bool(stored.endorsed_by))
+    stored_answers, proposals = split(stored_document)
+    input_answers = _without_unused_table(split(item.document)[0])
+    if is_program:
+        input_answers = input_answers | {"goods": {}}
+    merge = Merge(
+        replace(item, document=input_answers),
+        _without_unused_table(stored_answers) if proposals else stored_answers,
+        stored.past,
+        asked,
+        is_endorsed=bool(stored.endorsed_by),
+    )
     merge.apply(table, default=default)
     obstacle = merge.obstacle
     if stored.endorsed_by:
@@ -138,5 +153,18 @@ def compare(
             return item.end(Result.DIFFERS, f"the record differs in {', '.join(fields)}; {remedy}")
         return item.end(stored.result)
     item.correction = merge.correction()
+    # Proposals stay only with their table of labels.
+    if (
+        proposals
+        and item.correction.setdefault("taxonomy", stored_document["taxonomy"])
+        == stored_document["taxonomy"]
+    ):
+        item.correction = attach(item.correction, proposals)
+    elif proposals:
+        item.note("drops the proposals of programs, because the scan moves to another table of labels")
     item.follows = stored.version
     return None
+
+
+def _without_unused_table(scan: Document) -> Document:
+    return {name: it for name, it in scan.items() if name != "taxonomy" or "annotations" in scan}

@@ -13,6 +13,8 @@ from datetime import UTC, datetime
 from difflib import get_close_matches
 
 from precinto.annotations import Annotation, Review
+from precinto.annotations._proposals import attach, split
+from precinto.annotations.reading import LOG
 from precinto.annotations.records import annotation_json
 from precinto.annotations.taxonomy import label_form
 from precinto.library.intake._additions import file_name, with_answers
@@ -55,6 +57,14 @@ def settle_empty(collection: Collection, asked: Namespace) -> None:
             item.is_clean = True
         else:
             item.refuse("has no annotations; state what that means with --without-annotations")
+    unchecked_items = [it for it in collection.items if it.is_clean and args.tool and not args.reviewed]
+    for item in unchecked_items:
+        item.is_clean = False
+    if unchecked_items:
+        LOG.warning(
+            "images that count as not examined, because only a program saw nothing: %d",
+            len(unchecked_items),
+        )
 
 
 def translate_labels(
@@ -120,7 +130,7 @@ def write_documents(
             "entered": entry_time,
             "images": [item.file],
             "device": {"maker": args.maker, "model": args.model},
-            "goods": _goods(item, args.irregularity),
+            "goods": _goods(item, [], args.irregularity),
             "anonymization": {
                 "images": args.personal_data_in_images,
                 "metadata": args.personal_data_in_metadata,
@@ -143,12 +153,16 @@ def write_documents(
         if table and item.annotations:
             item.document["taxonomy"] = taxonomy_of(table)
             item.document["annotations"] = _annotations(item.annotations, person, reviewed=args.reviewed)
-            item.document = with_import_ids(with_answers(item.document))
+            answered, proposals = split(item.document)
+            answered["goods"] = _goods(item, answered.get("annotations", []), args.irregularity)
+            if "annotations" in answered:
+                answered = with_import_ids(with_answers(answered))
+            item.document = attach(answered, proposals)
     _mark_duplicates(collection)
 
 
-def _goods(item: Item, irregularities: list[tuple[str, str]]) -> Document:
-    labels = {it.label for it in item.annotations or () if it.review is not Review.REJECTED}
+def _goods(item: Item, annotations: list[Document], irregularities: list[tuple[str, str]]) -> Document:
+    labels = {it["label"] for it in annotations if it["review"] != Review.REJECTED}
     kinds = sorted({kind for label, kind in irregularities if label in labels})
     return {"irregularities": kinds} if kinds or item.is_clean else {}
 

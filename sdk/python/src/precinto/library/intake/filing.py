@@ -9,11 +9,13 @@ from itertools import islice
 
 from precinto import BatchMode, Client, Outcome, PrecintoError
 from precinto._conveyances import CONVEYANCE_COLUMNS
+from precinto.annotations._proposals import split
 from precinto.annotations.reading import LOG
 from precinto.decode import _is_unknown
 from precinto.library.intake import documents
 from precinto.library.intake._additions import omit_if_refused
 from precinto.library.intake._edits import Past
+from precinto.library.intake._proposing import add_proposals
 from precinto.library.intake.collection import Collection, Item, Result, for_each, in_parallel, read_images
 from precinto.library.intake.comparing import OnRecord, Stored, compare, has_file
 from precinto.library.intake.sources import read_annotations
@@ -73,6 +75,8 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
         filed_items = _file_each(client, member, new_items, args, logged_hints)
         for _ in shown("scans filed", filed_items, len(new_items)):
             pass
+    if not summary.is_refused:
+        add_proposals(client, collection.having(Result.PRESENT, Result.CORRECTED), stored_scans, args)
     return summary
 
 
@@ -125,7 +129,7 @@ def _problems(filing: Filing) -> Iterator[str]:
 
 def _warn_of_missing_facts(items: Sequence[Item]) -> None:
     to_submit = [it.correction or it.document for it in items]
-    if count := sum("annotations" in it and not it["goods"] for it in to_submit):
+    if count := sum("annotations" in split(it)[0] and not it["goods"] for it in to_submit):
         LOG.warning("%d annotated scans state no threat; --irregularity assigns one to a label", count)
     if count := sum("identifiers" not in it for it in to_submit):
         LOG.warning("%d scans name no consignment, so views of one cargo can fall into both splits", count)

@@ -101,7 +101,10 @@ def _add_labels(command: argparse.ArgumentParser) -> None:
         action="store_true",
         help="state that a second person has checked the labels, and the images without any",
     )
-    add("--tool", help="state that this program, with its version, created the labels")
+    add(
+        "--tool",
+        help="add the labels to new and stored scans as the proposals of this program, with its version",
+    )
     add("--boxes", action="store_true", help="file the box around each outline instead")
     add("--clip", action="store_true", help="cut shapes at the edges of their image")
     add("--classes", type=Path, metavar="FILE", help="read YOLO's class names from this list or YAML file")
