@@ -10,7 +10,8 @@ import { digest, send } from "./scans";
 const DESKTOP = { width: 1440, height: 900 };
 const PHONE = { width: 390, height: 800 };
 const PLATE = "sba-4471";
-const CONTAINER = "CSQU3054383";
+/** No other story has this container, because a finding in it would mark the scans. */
+const CONTAINER = "MSKU1234565";
 const PARCEL = { scheme: "parcel", value: "RR123456785UY" };
 const PISTOL = { image: 0, label: "weapon.pistol", shape: { box: { x: "10", y: "10", width: "20", height: "20" } } };
 const TAXONOMY = { table: "cargo-labels", version: "2026-1" };
@@ -205,9 +206,14 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
       const options = `--name ${name} --kind labels --label ${label} --from 2026-01-0${label}`.split(" ");
       await cli("--at", "uy-dna", "table", "publish", table, ...options);
     }
-    await officer.goto(`/images/uy-dna/${seized}?mode=annotate`);
+    const reviewed = await file("reference-data", {
+      ...(await stored(clean)),
+      ...{ answers: undefined, taxonomy: undefined, reference: `${prefix}moved` },
+    });
+    for (const page of [annotator, officer]) await answer(page, reviewed, [PISTOL]);
+    await officer.goto(`/images/uy-dna/${reviewed}?mode=annotate`);
     await officer.getByRole("application").waitFor();
-    await file("reference-data", { ...(await stored(seized)), place: "UYPDP" });
+    await file("reference-data", { ...(await stored(reviewed)), place: "UYPDP" });
     const outdated = officer.getByRole("status").filter({ hasText: "This page may be out of date." });
     assert(await isUncovered(outdated));
     await press(outdated, "Refresh");
@@ -226,14 +232,14 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
     await label.selectOption("weapon.pistol");
     await press(officer, "Save the annotations");
     await see(fact(officer, "Label table"), `${name} 2`);
-    const { taxonomy, adjudication } = await stored(seized);
-    assert.deepEqual([taxonomy, adjudication.reason], [{ table: name, version: "2" }, "The grip is visible."]);
+    assert.deepEqual((await stored(reviewed)).taxonomy, { table: name, version: "2" });
     await see(fact(officer, "Threats"), "Not known");
     await see(fact(officer, "Agreed objects"), "Pistol (1)");
   });
 
   await step("a correction of the facts keeps every other field, also a colleague's change", async () => {
     const before = await stored(seized);
+    await officer.goto(`/images/uy-dna/${seized}`);
     await press(officer, "Correct the facts");
     await dialog.getByLabel("Content known by").selectOption("opened");
     await press(dialog, "Add a vehicle");
@@ -257,7 +263,7 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
     ...JSON.parse(samples.find((it) => it.includes('"result":"B1"')) ?? ""),
     reference: `${prefix}seizure`,
     selection: { reason: "random" },
-    identifiers: [{ scheme: "container", value: CONTAINER }, PARCEL],
+    identifiers: [{ scheme: "container", value: CONTAINER }],
     vehicles: [{ plate: "TR 991" }],
     vessels: undefined,
     seal_numbers: ["ML-77812"],

@@ -81,7 +81,7 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     // A filter starts again at the first page.
     await press(page, /^Filters/);
     await page.getByLabel("Administration").selectOption({ label: "Peru" });
-    await page.getByLabel("Threat").selectOption({ label: "Narcotics" });
+    await page.getByLabel("Threat", { exact: true }).selectOption({ label: "Narcotics" });
     await page.getByLabel("Scanner").selectOption("Precinto sample portal");
     await page.reload();
     await see(page, /^5 scans$/);

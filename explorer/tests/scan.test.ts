@@ -285,17 +285,17 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     await see(brazil, "The images and annotations: this proof covers the scan’s nature");
   });
 
-  await step("a change that drops the adjudication and the agreement needs a confirmation", async () => {
-    await second.goto(`${path}?mode=annotate`);
-    await second.getByLabel("Label", { exact: true }).selectOption("weapon.pistol");
-    await see(second, "drops the earlier adjudication. Saving a change ends the agreement of Peru");
-    await press(second, "Save the annotations");
-    await second.locator("input[type=checkbox]:invalid").check();
-    assert((await stored()).adjudication);
-    await press(second, "Save the annotations");
-    await see(second, "The annotators disagree on 2 of 3 objects.");
-    assert.equal((await stored()).adjudication, undefined);
-  });
+  await step(
+    "an adjudicated scan takes no answer, and a change that ends the agreement needs a confirmation",
+    async () => {
+      await second.goto(`${path}?mode=annotate`);
+      await press(second, "Correct the facts");
+      await see(second.getByRole("dialog"), "Saving a change ends the agreement of Peru");
+      await second.getByRole("dialog").locator("input[type=checkbox]:invalid").waitFor();
+      await press(second.getByRole("dialog"), "Cancel");
+      assert.equal(await second.getByRole("button", { name: /^(Annotate|Save)/ }).count(), 0);
+    },
+  );
 
   await step("an earlier version shows its own annotations, and a withdrawn scan has no image", async () => {
     await second.getByRole("link", { name: "Version 2" }).click();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
-import { annexFields, covers, GROUPS, NOTES, PHOTOS, withGroup } from "../src/shared/fieldGroups";
+import { annexFields, covers, GROUPS, NOTES, PHOTOS, SCAN_MARKS, withGroup } from "../src/shared/fieldGroups";
 import { alter, cli, COMMITTED, exportedRows, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 import { inDays } from "./days";
 
@@ -67,6 +67,7 @@ test("the groups of the agreement form cover every field", () => {
       PHOTOS,
       "/file_name",
       "/answers",
+      ...SCAN_MARKS,
       ...annexFields(type),
       ...GROUPS[type].flatMap((it) => it.fields),
     ];

@@ -24,6 +24,9 @@ export const NOTES = ["/author/remarks", "/irregularities/*/note"];
 /** Photos are shared only if an agreement explicitly includes them, so this field is in no group. */
 export const PHOTOS = "/photos";
 
+/** A partner needs these fields of a scan to train correctly, so they are in no group that could be withheld. */
+export const SCAN_MARKS = ["/open_finding", "/dismissed_findings"];
+
 /** The fields that an agreement shares only if its annex accepts a schema. */
 export interface Annex {
   schema: string;

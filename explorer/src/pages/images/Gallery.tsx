@@ -25,6 +25,7 @@ import {
   loadReport,
   queryOf,
   scanPath,
+  SCORE_FORMAT,
   type Selection,
   toneOf,
   useLabelTables,
@@ -35,6 +36,7 @@ import { scanPathInList } from "./queue";
 
 const PAGE_SIZE = 50;
 const PREVIEW_WIDTH = 320;
+const WORK_LISTS = ["open_finding", "unmarked_threat"] as const;
 
 export function Gallery(): ReactElement {
   const t = useText("images", "common");
@@ -67,6 +69,7 @@ export function Gallery(): ReactElement {
           </Note>
         </div>
       )}
+      {WORK_LISTS.map((it) => !selection[it] && <WorkList key={it} filter={it} />)}
       <Filters selection={selection} onChange={(changed) => filters.set({ ...changed, cursor: "" })} />
       <Actions>
         <p role="status">
@@ -98,6 +101,24 @@ export function Gallery(): ReactElement {
   );
 }
 
+/** Leads to the member's own scans that may show a threat that the annotators missed. */
+function WorkList({ filter }: { filter: (typeof WORK_LISTS)[number] }): ReactElement | null {
+  const t = useText("images");
+  const { member } = useSession();
+  const query = { member, [filter]: true, limit: 1 };
+  const { data } = useQuery({
+    queryKey: ["library", "work-list", filter],
+    queryFn: () => ok(api.GET("/v1/library/scans", { params: { query } })),
+    refetchInterval: pollWhileIndexing,
+  });
+  if (!data?.total) return null;
+  return (
+    <Note tone="suspended">
+      <Link href={galleryPath({ member, [filter]: "true" })}>{t(`workList.${filter}`, { count: data.total })}</Link>
+    </Note>
+  );
+}
+
 /**
  * Returns a scan's threat categories. If there are none, returns the value that the threat filter uses: `none` for a
  * clean scan, and `unknown` otherwise.
@@ -126,6 +147,7 @@ function ExportScans({ selection }: { selection: Selection }): ReactElement {
                 .map((code) => t.code("category", code))
                 .join(", "),
           },
+          { title: t("openFinding"), text: (it) => c(it.open_finding ? "yes" : "no") },
           { title: c("labels"), text: (it) => it.labels.join(", ") },
           { title: t("scanner"), text: (it) => it.scanner },
           { title: t("nature"), text: (it) => t.code("nature", it.nature) },
@@ -170,14 +192,18 @@ function Filters({
       .filter(Boolean)
       .sort()
       .map((it) => [it, it]);
-  function select(name: keyof Selection, label: string, options: Options): ReactElement {
+  const yesOrNo: Options = [
+    ["true", c("yes")],
+    ["false", c("no")],
+  ];
+  function select(name: keyof Selection, label: string, options: Options, blank = c("all")): ReactElement {
     const value = selection[name] ?? "";
     // A filter value from the URL applies even if it is not among the options, so add an option for it.
     const allOptions = !value || options.some(([it]) => it === value) ? options : [...options, [value, value] as const];
     return (
       <Select
         label={label}
-        blank={c("all")}
+        blank={blank}
         options={allOptions}
         value={value}
         onChange={(it) => onChange({ [name]: it })}
@@ -203,6 +229,14 @@ function Filters({
         {select("scanner", t("scanner"), optionsFrom(report?.scanners.map((it) => it.name)))}
         {select("nature", t("nature"), t.options("nature"))}
         {select("review", t("review"), t.options("review"))}
+        <TextFilter
+          label={t("hsCode")}
+          value={selection.hs ?? ""}
+          onChange={(hs) => onChange({ hs: hs.replace(/[.\s]/g, "") })}
+        />
+        {select("open_finding", t("openFinding"), yesOrNo)}
+        {select("unmarked_threat", t("unmarkedThreat"), yesOrNo)}
+        {select("order", t("order"), [["score", t("highestScore")]], t("newestCapture"))}
       </FilterBar>
     </div>
   );
@@ -216,6 +250,8 @@ function Tile({ scan, selection }: { scan: Schemas["ScanOutline"]; selection: Se
     t.code("nature", scan.nature),
     captured && format.day(captured),
     images > 1 && t("viewCount", { count: images }),
+    selection.order === "score" &&
+      (scan.score ? `${t("score")} ${format.number(scan.score.value, SCORE_FORMAT)}` : t("noScore")),
   ];
   return (
     <li>
@@ -236,6 +272,11 @@ function Tile({ scan, selection }: { scan: Schemas["ScanOutline"]; selection: Se
         )}
         <Status tone={toneOf(scan.review)}>{t.code("review", scan.review)}</Status>
       </p>
+      {scan.open_finding && (
+        <p>
+          <Status tone="suspended">{t("openFinding")}</Status>
+        </p>
+      )}
       <p>
         <Member id={member} />
         <small>{details.filter(Boolean).join(" · ")}</small>

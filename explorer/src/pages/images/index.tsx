@@ -13,6 +13,7 @@ import { Report } from "./Report";
 
 const Approvals = lazy(() => import("./Approvals"));
 const Batch = lazy(() => import("./upload/Batch"));
+const Practice = lazy(() => import("./practice/Practice"));
 const Scan = lazy(() => import("./scan/Scan"));
 const Upload = lazy(() => import("./upload/Upload"));
 
@@ -29,6 +30,11 @@ export default function Images(): ReactElement {
       <Route path="/images/report">
         <Overview>
           <Report />
+        </Overview>
+      </Route>
+      <Route path="/images/practice">
+        <Overview>
+          <Practice />
         </Overview>
       </Route>
       <Route path="/images/approvals">
@@ -60,6 +66,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
   const [path] = useLocation();
   const tabs: [string, string][] = [
     ["/images", t("gallery")],
+    ["/images/practice", t("practice")],
     ["/images/report", t("report")],
   ];
   if (useHasProposals(SCANS) || path === "/images/approvals") tabs.push(["/images/approvals", t("approvals")]);

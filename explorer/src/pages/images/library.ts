@@ -6,7 +6,19 @@ import type { Tone } from "../../ui/marks";
 /** The `owner` value of a common table, which belongs to all members. */
 export const COMMON_OWNER = "common";
 
-export const FILTERS = ["reference", "member", "threat", "label", "scanner", "nature", "review"] as const;
+export const FILTERS = [
+  "reference",
+  "member",
+  "threat",
+  "label",
+  "scanner",
+  "nature",
+  "review",
+  "hs",
+  "open_finding",
+  "unmarked_threat",
+  "order",
+] as const;
 export type Selection = Partial<Record<(typeof FILTERS)[number], string>>;
 
 /**
@@ -18,6 +30,8 @@ export const queryOf = (selection: Selection): Selection & { answered?: boolean 
 
 export const galleryPath = (selection: Selection): string => `/images?${new URLSearchParams(selection)}`;
 export const scanPath = ({ member, id }: { member: string; id: string }): string => `/images/${member}/${id}`;
+
+export const SCORE_FORMAT = { minimumFractionDigits: 2, maximumFractionDigits: 2 };
 
 /** Whether the node renders previews of a file format. */
 export const hasPreview = (format: string): boolean => ["png", "jpeg", "tiff"].includes(format);

@@ -10,6 +10,7 @@ import { announce } from "../../ui/feedback";
 import { allPages } from "../../ui/tables";
 import { FILTERS, galleryPath, queryOf, scanPath, type Selection } from "./library";
 import type { Task } from "./scan/draft";
+import type { ScanData } from "./scan/record";
 
 type Scan = { member: string; id: string };
 
@@ -27,9 +28,9 @@ export const scanPathInList = (scan: Scan, selection: Selection, extraParams = {
  * The cursor is built from the current scan, in the format of the node's `ScanKey`. A saved scan might no longer match
  * the filters, and then leaves the list. The cursor works in that case too.
  */
-async function scansAfter({ member, id }: Scan, captured: string, filters: object): Promise<Scan[]> {
+async function scansAfter({ member, id }: Scan, rank: number, filters: object): Promise<Scan[]> {
   const pendingIds = new Set((await allPending(type)).map((it) => it.id));
-  return allPages(async (cursor = `${Date.parse(captured)}.${id}.${member}`) => {
+  return allPages(async (cursor = `${rank}.${id}.${member}`) => {
     const page = await fetchScans({ ...filters, member, cursor });
     const rows = page.rows.filter((it) => !pendingIds.has(it.id));
     return { rows, next: rows.length > 0 ? undefined : page.next };
@@ -47,22 +48,24 @@ export interface Queue {
 }
 
 /** Returns the list from which a scan was opened, if there is one. */
-export function useQueue(scan: Scan, captured: string | undefined, task: Task): Queue | undefined {
+export function useQueue({ record, content, score }: ScanData, task: Task): Queue | undefined {
   const t = useText("images");
   const [params] = useSearchParams();
   const [, navigate] = useLocation();
   const list = params.get("list");
-  if (!list || !captured) return undefined;
+  if (!list || !content?.captured) return undefined;
   const filters = [...new URLSearchParams(list)].filter(([name]) => FILTERS.some((it) => it === name));
   const selection: Selection = Object.fromEntries(filters);
   const path = galleryPath(selection);
+  const scoreRank = score ? Math.round(score.value * 1e6) + 1 : 0;
+  const rank = selection.order === "score" ? scoreRank : Date.parse(content.captured);
   // Adjudicators skip the scans that they annotated themselves (`answered: false`). If the list has no review filter,
   // the queue takes the contested scans.
   const query = task === "adjudicate" ? { review: "contested", ...selection, answered: false } : queryOf(selection);
   return {
     path,
     async advance(hadConflict, signal) {
-      const scans = await scansAfter(scan, captured, query);
+      const scans = await scansAfter(record, rank, query);
       // Two people who filter by the same review state move through the same scans, and would have a conflict at each
       // one. After a conflict, this user therefore skips half of the scans that were just loaded. Without a review
       // filter, no scan is skipped, because each person handles every scan.

@@ -14,7 +14,7 @@ import { useDraft } from "../../ui/state";
 import { ConveyanceEditor, TransportFields } from "../ConveyanceFields";
 import { hasNewConveyances, isConveyance, withoutBlankEntries } from "../conveyances";
 import type { ValidationError } from "../inputs";
-import { isWithin, type JsonObject, put, textAt } from "../json";
+import { isWithin, type JsonObject, listAt, put, textAt } from "../json";
 import { documentOf, reload } from "../record";
 import { RESULTS } from "../results";
 import { isSchemaWarning, useSchemaConfirmation } from "../SchemaWarning";
@@ -29,21 +29,33 @@ interface Props {
   id: string;
   /** The id of the control result to link. Null removes the link, and undefined leaves it unchanged. */
   link?: string | null;
+  /** A partner's result, of which only the types of irregularity are proposed. */
+  threatsFrom?: { member: string; id: string } | null;
+  /** Whether the linked result has the scan's only open finding. */
+  settlesLastFinding?: boolean;
   onClose: () => void;
 }
 
-const readRecord = (type: string, id: string): Promise<StoredRecord> =>
-  ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id } } }));
+const readRecord = (type: string, id: string, member?: string): Promise<StoredRecord> =>
+  ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id }, query: { member } } }));
+
+/** Returns the part of a control result from which the form proposes the scan's facts. */
+async function readSource({ link, threatsFrom }: Props): Promise<JsonObject | undefined> {
+  if (link) return documentOf(await readRecord(RESULTS.type, link));
+  if (!threatsFrom) return undefined;
+  const result = documentOf(await readRecord(RESULTS.type, threatsFrom.id, threatsFrom.member));
+  return { irregularities: listAt(result, "/irregularities").map((it) => ({ type: textAt(it, "/type") })) };
+}
 
 export function Correction(props: Props): ReactElement {
   const t = useText("scanFacts");
   const { id, link } = props;
   const query = useQuery({
-    queryKey: [SCANS.section, "facts", id, link],
+    queryKey: [SCANS.section, "facts", id, link, props.threatsFrom?.id],
     gcTime: 0,
     queryFn: async () => ({
       scan: await readRecord(scanType, id),
-      result: link ? documentOf(await readRecord(RESULTS.type, link)) : undefined,
+      result: await readSource(props),
     }),
   });
   return (
@@ -66,7 +78,10 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
   const storedCargo = cargoOf(document);
   // The draft stores only the fields that the user changed. If a colleague saves a new version of the scan, the
   // untouched fields show the colleague's values.
-  const draft = useDraft(`scan-facts:${id}:${link}`, result ? proposedCargo(document, result) : storedCargo);
+  const draft = useDraft(
+    `scan-facts:${id}:${props.threatsFrom?.id ?? link}`,
+    result ? proposedCargo(document, result) : storedCargo,
+  );
   const [faults, setFaults] = useState<ValidationError[]>([]);
   const addsConveyances = hasNewConveyances(draft.value, document);
   const confirmation = useSchemaConfirmation(addsConveyances);
@@ -79,7 +94,8 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
     containers.length > 1 && t("resultContainers", { containers: format.list(containers) }),
   ];
   async function submit(): Promise<void> {
-    const corrected = withCargo(document, draft.value);
+    const isSettled = link && props.settlesLastFinding && isIrregular(draft.value.threats);
+    const corrected = withCargo(isSettled ? put(document, "/open_finding", undefined) : document, draft.value);
     const record = link === undefined ? corrected : put(corrected, "/control_result", link ?? undefined);
     const body = { records: [record], follows: [scan.version] };
     const path = { type: scanType };
@@ -132,7 +148,6 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
       >
         <TransportFields />
       </ConveyanceEditor>
-      {/* Warns if the new version discards an adjudication or the partners' endorsements. */}
       <Losses record={scan} />
       {confirmation.note}
     </Form>

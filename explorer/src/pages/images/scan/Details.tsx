@@ -14,9 +14,12 @@ import { Button } from "../../../ui/fields";
 import { Dialog } from "../../../ui/forms";
 import { Facts, Section } from "../../../ui/layout";
 import { Time, useMembers, Withheld } from "../../../ui/marks";
+import { SCORE_FORMAT } from "../library";
 import { useClasses } from "./classes";
 import type { Content, ScanData } from "./record";
 import { nameOf } from "./table";
+
+const MAX_HS_CODES = 20;
 
 /** Returns the accepted labels of a scan whose review is complete, each with its number of objects. */
 function useAgreedObjects(scan: ScanData): string {
@@ -50,7 +53,8 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
   const uploadText = useText("upload");
   const { hasAnyRole } = useSession();
   const agreedObjects = useAgreedObjects(scan);
-  const { record, content, review, labels } = scan;
+  const format = useFormat();
+  const { record, content, review, labels, score } = scan;
   const transportFacts = useTransportFacts(documentOf(record));
   const facts = factsOf(record);
   const threats = facts.categories.map((it) => t.code("category", it)).join(", ");
@@ -63,7 +67,9 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
   const orWithheld = (value: ReactNode): ReactNode => value || (record.partial && <Withheld />);
   const lines = (entries: NonNullable<Content["goods"]>["found"]): ReactNode =>
     entries?.length
-      ? entries.map(({ description, hs }, index) => <p key={index}>{[description, hs && `(${hs})`].join(" ")}</p>)
+      ? entries.map(({ description, hs }, index) => (
+          <p key={index}>{[description, hs && !description?.endsWith(hs) ? `(${hs})` : ""].join(" ")}</p>
+        ))
       : undefined;
   return (
     <Section
@@ -75,11 +81,13 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
           [t("nature"), t.code("nature", facts.nature)],
           [t("threats"), threats || t(review?.clean ? "noThreats" : "category.unknown")],
           [t("agreedObjects"), agreedObjects],
+          [t("score"), score && `${format.number(score.value, SCORE_FORMAT)}: ${score.label} (${score.model})`],
           [t("irregularities"), goods?.irregularities?.map((it) => t.code("irregularity-types", it)).join(", ")],
           [t("concealment"), goods?.concealment && t.code("concealment-methods", goods.concealment)],
           [t("goods"), !goods && orWithheld(undefined)],
           [t("declared"), lines(goods?.declared)],
           [t("found"), lines(goods?.found)],
+          [t("hsCode"), scan.hs.slice(0, MAX_HS_CODES).join(", ") + (scan.hs.length > MAX_HS_CODES ? ", …" : "")],
           [uploadText("field./goods/confirmed"), goods?.confirmed && uploadText.code("confirmed", goods.confirmed)],
           [t("consignment"), content?.identifiers?.flatMap((it) => it.value ?? []).join(", ")],
           ...transportFacts,
@@ -113,6 +121,8 @@ export function useChangeDescription(): (version: Version, before: Version) => s
       version.changes?.filter(({ pointer }) => pointer.split("/")[1] === field) ?? [];
     if (changesOf("adjudication").some(({ after }) => after !== undefined && after !== null)) return t("adjudication");
     if (changesOf("control_result").length > 0) return t("linkChanged");
+    if (changesOf("dismissed_findings").length > 0) return t("dismissalChanged");
+    if (changesOf("open_finding").length > 0 && version.changes?.length === 1) return t("markChanged");
     if (ANNOTATION_FIELDS.some((it) => changesOf(it).length > 0)) return t("annotated");
     const lists = TRANSPORT_LISTS.filter((it) => changesOf(it).length > 0).map((it) => words.label(`/${it}`));
     return lists.length > 0 ? t("correctedFields", { list: format.list(lists) }) : t("corrected");

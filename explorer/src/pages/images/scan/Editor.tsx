@@ -10,7 +10,7 @@ import { useSession } from "../../../api/session";
 import { Losses } from "../../../records/scans/Losses";
 import { useConflictHandler } from "../../../records/scans/saving";
 import { useText } from "../../../text";
-import { announce, ErrorNote, Loaded } from "../../../ui/feedback";
+import { announce, ErrorNote, Loaded, Note } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
 import { Form } from "../../../ui/forms";
 import { Section } from "../../../ui/layout";
@@ -24,6 +24,7 @@ import { Drawing } from "./Drawing";
 import { LightTable } from "./LightTable";
 import { MarkList } from "./MarkList";
 import { Others } from "./Others";
+import { Proposals, useProposedShapes } from "./Proposals";
 import { hasAnswered, reload, type ScanData } from "./record";
 import css from "./scan.module.css";
 import { useTableChoice } from "./table";
@@ -54,7 +55,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
   const choice = useTableChoice(scan, tables, draft);
   const storedClasses = useClasses(scan);
   const tools = useTools(viewer, marks, choice);
-  const queue = useQueue(scan.record, scan.content?.captured, task);
+  const queue = useQueue(scan, task);
   const hadConflict = useRef(false);
   const handleConflict = useConflictHandler(() => (hadConflict.current = true));
   const nextButton = useRef<HTMLButtonElement>(null);
@@ -68,6 +69,9 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
   });
   const isAdjudicating = task === "adjudicate";
   const isEmpty = marks.all.length === 0;
+  // An annotator sees a program's proposals only after giving an independent answer.
+  const showsProposals = isAdjudicating || hasAnswered(scan, pseudonym);
+  const proposedShapes = useProposedShapes(scan, viewer);
 
   function handleKey(event: KeyPress): void {
     if (queue && event.key === "Enter" && (event.ctrlKey || event.metaKey)) {
@@ -116,7 +120,12 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     return outcome;
   }
   async function saveAndNext(): Promise<void> {
-    const outcome = t.code("outcome", await save());
+    const code = await save();
+    if (code === "filed" && !showsProposals && scan.proposals.length > 0) {
+      announce(t("proposalsNow"));
+      return reload();
+    }
+    const outcome = t.code("outcome", code);
     // Include the saved scan's reference, because the notice appears while the next scan is shown.
     announce(t("outcomeOf", { reference: scan.content?.reference ?? "", outcome }));
     // If the next scan cannot be opened, reload this one so that the editor shows the saved version.
@@ -128,13 +137,13 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     onClose();
   }
 
-  const backgroundShapes = isAdjudicating
+  const annotatorShapes = isAdjudicating
     ? annotatorShapesOf({ scan, viewer, draft }, storedClasses, (number) => t("objectNo", { number }))
     : [];
+  const backgroundShapes = [...annotatorShapes, ...(showsProposals ? proposedShapes : [])];
   const displayedMarks = { ...marks, all: marks.all.map((it) => ({ ...it, label: choice.labelOf(it) })) };
   const shapes = <Drawing {...{ viewer, tools, backgroundShapes }} marks={displayedMarks} classes={choice.classes} />;
   const action = `${isAdjudicating ? "decide" : "save"}${isEmpty ? "Nothing" : ""}` as const;
-  const changesOwnAnnotations = !isAdjudicating && (marks.changed || !hasAnswered(scan, pseudonym));
   const queueLinks = queue && (
     <>
       <Button kind="link" aria-disabled={advance.isPending} onClick={() => advance.isPending || advance.mutate()}>
@@ -171,6 +180,8 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
           {isAdjudicating && <Decisions {...{ scan, viewer, draft }} />}
         </div>
         {isEmpty && <Unseen viewer={viewer} />}
+        {showsProposals && <Proposals {...{ scan, viewer, marks }} />}
+        {!showsProposals && scan.proposals.length > 0 && <Note>{t("proposalsHidden")}</Note>}
         {!isAdjudicating && <Others {...{ scan, marks }} />}
         <Section
           title={t(isAdjudicating ? "finalShapes" : "yourShapes")}
@@ -179,7 +190,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
           <TableField choice={choice} />
           <MarkList {...{ viewer, marks, choice }} onAdd={tools.add} />
         </Section>
-        <Losses record={scan.record} dropsAdjudication={changesOwnAnnotations && Boolean(scan.content?.adjudication)} />
+        <Losses record={scan.record} />
         {queue && <small>{t(isEmpty ? "nextKeysNothing" : "nextKeys")}</small>}
       </Form>
     </div>

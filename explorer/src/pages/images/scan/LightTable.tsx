@@ -21,9 +21,11 @@ interface Props {
   panes: { title?: ReactNode; shapes: ReactNode }[];
   /** The editor's tools. If they are present, a pane takes the keyboard focus when it appears. */
   tools?: ReactNode;
+  /** The name of the light table, if the page has a second one. */
+  secondName?: string;
 }
 
-export function LightTable({ viewer, panes, tools }: Props): ReactElement {
+export function LightTable({ viewer, panes, tools, secondName }: Props): ReactElement {
   const t = useText("scan", "images");
   const format = useFormat();
   const { id, view, views, index, pixels: query } = viewer;
@@ -48,7 +50,11 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
         </Note>
       )}
       {pixels?.exceedsDepth && <Note tone="ended">{t("exceedsDepth", { bits: view.bit_depth ?? 16 })}</Note>}
-      <section id={LIGHT_TABLE_ID} className={css.table} aria-label={t("lightTable")}>
+      <section
+        id={secondName ? undefined : LIGHT_TABLE_ID}
+        className={css.table}
+        aria-label={secondName ?? t("lightTable")}
+      >
         <div className={css.bar}>
           {views.length > 1 && (
             <select

@@ -1,6 +1,6 @@
 /** The summary at the top of a scan's page: the state of the review and its result. */
 import type { ReactElement } from "react";
-import { usePerson } from "../../../api/session";
+import { usePerson, useSession } from "../../../api/session";
 import { Notices } from "../../../records/Notices";
 import { factsOf, SCANS } from "../../../records/scans/scans";
 import { useFormat, useText } from "../../../text";
@@ -23,10 +23,17 @@ export function Summary({ scan, version, hasViewableImages, hidesAnnotations }: 
   const format = useFormat();
   const person = usePerson();
   const { record, content } = scan;
+  const { member } = useSession();
+  const hasOpenFinding = scan.review?.open_finding && !record.withdrawn;
   const { by: adjudicator, decided: decidedAt, reason } = content?.adjudication ?? {};
   return (
     <Stack>
       <Notices kind={SCANS} {...{ record, version }}>
+        {hasOpenFinding && (
+          <Verdict tone="suspended" detail={t(record.member === member ? "openFindingOwn" : "openFindingPartner")}>
+            {t("openFinding")}
+          </Verdict>
+        )}
         {hidesAnnotations ? <Verdict tone="neutral">{t("oneAnswer")}</Verdict> : <Result scan={scan} />}
         {decidedAt && (
           <p>
@@ -42,7 +49,7 @@ export function Summary({ scan, version, hasViewableImages, hidesAnnotations }: 
   );
 }
 
-function Result({ scan: { record, content, review, annotations } }: { scan: ScanData }): ReactElement {
+function Result({ scan: { record, content, review, annotations, proposals } }: { scan: ScanData }): ReactElement {
   const t = useText("scan", "records");
   const format = useFormat();
   const members = useMembers();
@@ -53,7 +60,10 @@ function Result({ scan: { record, content, review, annotations } }: { scan: Scan
       </Verdict>
     );
   }
-  const { annotation: annotationStatus, categories } = factsOf(record);
+  const { annotation, categories } = factsOf(record);
+  // The public status does not tell a program's shapes from a person's.
+  const annotationStatus =
+    annotation === "proposed" && proposals.length > 0 && annotations.length === 0 ? "none" : annotation;
   const endorsementText =
     annotationStatus === "agreed" &&
     t("partnersAgree", { partners: format.list(record.public.endorsed_by.map(members.name)) });
@@ -78,6 +88,7 @@ function Result({ scan: { record, content, review, annotations } }: { scan: Scan
       </Verdict>
     );
   }
+  if (isSettled && foundNothing && review.open_finding) return <Verdict tone="neutral">{t("sawNothingAtAll")}</Verdict>;
   const overlapText =
     typeof overlap === "number" &&
     !foundNothing &&

@@ -42,8 +42,8 @@ export function classesOf(codes: string[], descriptions: Record<string, string> 
 }
 
 /** Returns the names and colours for the labels of a scan's stored annotations. */
-export function useClasses({ labels, annotations }: ScanData): Classes {
+export function useClasses({ labels, annotations, proposals }: ScanData): Classes {
   const table = useLabelTables().data?.tables.find((it) => it.sha256 === labels?.table?.sha256);
-  const usedCodes = [...new Set(annotations.map((it) => it.label))].sort();
+  const usedCodes = [...new Set([...annotations, ...proposals].map((it) => it.label))].sort();
   return classesOf(table?.labels ?? usedCodes, table?.descriptions ?? labels?.descriptions);
 }

@@ -83,7 +83,7 @@ export function useEditorDraft(scan: ScanData, task: Task): EditorDraft {
   };
 }
 
-function useMarks({ value: all, onChange }: Binding<DraftMark[]>, start: DraftMark[]): Marks {
+export function useMarks({ value: all, onChange }: Binding<DraftMark[]>, start: DraftMark[]): Marks {
   const [history, setHistory] = useState<{ past: DraftMark[][]; future: DraftMark[][]; step?: string }>({
     past: [],
     future: [],

@@ -14,6 +14,8 @@ export type Taxonomy = { table: string; version: string };
 
 /** The id prefix of an adjudicator's shapes. */
 export const FINAL_ID_PREFIX = "final:";
+/** The id prefix of a program's proposals. */
+const PROPOSAL_ID_PREFIX = "proposal:";
 
 /** One image file of a scan. */
 export interface View extends Size {
@@ -36,6 +38,7 @@ export interface Annotation extends Mark {
   id: string;
   author?: string;
   tool?: string;
+  confidence?: string;
   review?: string;
 }
 
@@ -68,15 +71,20 @@ export interface ScanData {
   review?: Review;
   /** The table and the descriptions of the labels; absent for an earlier version. */
   labels?: Schemas["ScanLabels"];
+  /** The shapes of people. */
   annotations: Annotation[];
+  /** The shapes of programs. */
+  proposals: Annotation[];
+  /** The findings of the cargo's controls that the user may see. */
+  findings: Schemas["ScanFinding"][];
+  /** The HS codes of the scan and of its control results. */
+  hs: string[];
+  score?: Schemas["ScanScore"] | null;
   /** The pseudonyms of the annotators, including those who saw nothing. The adjudicator is not among them. */
   authors: string[];
 }
 
-/**
- * Whether an annotation is one of the adjudicator's final shapes. A later version of the scan can discard the
- * adjudication. The adjudicator's shapes then count as ordinary annotations.
- */
+/** Whether an annotation is one of the adjudicator's final shapes. */
 export const isFinal = ({ content }: Pick<ScanData, "content">, { id }: Annotation): boolean =>
   Boolean(content?.adjudication) && id?.startsWith(FINAL_ID_PREFIX);
 
@@ -90,20 +98,34 @@ export const countOtherAnnotators = (scan: ScanData, pseudonym?: string | null):
 
 /** Reads one version, by default the newest. */
 export async function readScan({ member, id }: Id, version?: number): Promise<ScanData> {
-  const { record, review, labels } = version
+  const shown: Partial<Schemas["ShownScan"]> & { record: StoredRecord } = version
     ? {
         record: await ok(
           api.GET("/v1/records/{type}/{id}", { params: { path: { type, id }, query: { member, version } } }),
         ),
-        review: undefined,
-        labels: undefined,
       }
     : await ok(api.GET("/v1/library/scans/{id}", { params: { path: { id }, query: { member } } }));
+  const { record, review, labels, findings = [], hs = [], score } = shown;
   const content = (record.record ?? undefined) as Content | undefined;
-  const annotations = content?.annotations?.filter((it) => it.shape) ?? [];
+  const shapes = content?.annotations?.filter((it) => it.shape) ?? [];
+  const isProposal = (it: Annotation): boolean =>
+    review ? review.proposals.includes(it.id) : it.id?.startsWith(PROPOSAL_ID_PREFIX);
+  const annotations = shapes.filter((it) => !isProposal(it));
+  const proposals = shapes.filter(isProposal);
   const shapeAuthors = annotations.filter((it) => !isFinal({ content }, it)).flatMap((it) => it.author ?? []);
-  const answerAuthors = review?.authors ?? content?.answers?.flatMap((it) => it.author ?? []) ?? [];
-  return { record, content, review, labels, annotations, authors: [...new Set([...answerAuthors, ...shapeAuthors])] };
+  const answers = content?.answers?.filter(({ author }) => !proposals.some((it) => it.author === author));
+  const answerAuthors = review?.authors ?? answers?.flatMap((it) => it.author ?? []) ?? [];
+  const authors = [...new Set([...answerAuthors, ...shapeAuthors])];
+  return { record, content, review, labels, annotations, proposals, findings, hs, score, authors };
+}
+
+/** Returns a scan's image files, unless the owner withholds what is needed to show them. */
+export function viewsOf(scan: ScanData | undefined): [View, ...View[]] | undefined {
+  const images = scan?.content?.images ?? [];
+  const [first, ...others] = images;
+  return first && images.every((it) => it.sha256 && it.format && it.width && it.height)
+    ? [first, ...others]
+    : undefined;
 }
 
 /** Loads a scan. Ledger events do not refetch it, because the node reports each read to the scan's owner. */

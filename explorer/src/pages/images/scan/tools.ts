@@ -31,7 +31,11 @@ export interface Tools {
 }
 
 /** `marks` holds the annotations that the user is editing. Each is a shape with a label. */
-export function useTools(viewer: Viewer, marks: Marks, { labels, createLabel, labelOf }: TableChoice): Tools {
+export function useTools(
+  viewer: Viewer,
+  marks: Marks,
+  { labels, createLabel, labelOf }: Pick<TableChoice, "labels" | "createLabel" | "labelOf">,
+): Tools {
   const [tool, setTool] = useState<Tool>("box");
   const [pickedLabel, setPickedLabel] = useState<Label>({ label: "" });
   const [openPolygon, setOpenPolygon] = useState({ image: 0, corners: [] as Point[] });

@@ -1,6 +1,6 @@
 /** The state of the scan viewer: the chosen view, its pixels, zoom, position and levels. All panes share this state. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
-import { useState } from "react";
+import { type Dispatch, type SetStateAction, useState } from "react";
 import type { StoredRecord } from "../../../records/scans/scans";
 import { useFilters } from "../../../ui/state";
 import { hasPreview } from "../library";
@@ -54,12 +54,28 @@ export interface Viewer {
   setOverlay: (shown: boolean) => void;
 }
 
-export function useViewer(record: StoredRecord, views: [View, ...View[]]): Viewer {
-  const filters = useFilters("view");
-  const view = views[Number(filters.value.view) - 1] ?? views[0];
+type State<T> = [T, Dispatch<SetStateAction<T>>];
+
+/** The zoom, the position and the levels. The viewers of two scans can share them. */
+export interface Display {
+  camera: State<typeof FIT_CAMERA>;
+  levels: State<Levels>;
+}
+
+export const useDisplay = (): Display => ({ camera: useState(FIT_CAMERA), levels: useState(NEUTRAL) });
+
+/** `parameter` names the query parameter that holds the number of the chosen view. */
+export function useViewer(
+  record: StoredRecord,
+  views: [View, ...View[]],
+  display: Display,
+  parameter = "view",
+): Viewer {
+  const filters = useFilters(parameter);
+  const view = views[Number(filters.value[parameter]) - 1] ?? views[0];
   const [pane, setPane] = useState<Size>({ width: 1, height: 1 });
-  const [camera, setCamera] = useState(FIT_CAMERA);
-  const [levels, setLevels] = useState(NEUTRAL);
+  const [camera, setCamera] = display.camera;
+  const [levels, setLevels] = display.levels;
   const [showsOverlay, setOverlay] = useState(true);
   const enabled = hasPreview(view.format);
   // Never refetch automatically, because each request is reported to the owner as a read of the file.
@@ -109,7 +125,7 @@ export function useViewer(record: StoredRecord, views: [View, ...View[]]): Viewe
   const toImage = (it: Point): Point => ({ x: (it.x - origin.x) / scale, y: (it.y - origin.y) / scale });
   const adjust = (changes: Partial<Levels>): void => setLevels((before) => ({ ...before, ...changes }));
   function choose(index: number): void {
-    filters.set({ view: index > 0 ? String(index + 1) : "" });
+    filters.set({ [parameter]: index > 0 ? String(index + 1) : "" });
     setCamera(FIT_CAMERA);
   }
   return {

@@ -85,6 +85,8 @@ export function Facts({ draft, faults: { all: faults, errorAt, clearErrorsAt }, 
           <div className={css.wide}>
             <Input {...bind("/goods/declared/0/description")} optional />
           </div>
+          <Input {...bind("/goods/declared/0/hs")} hint={t("hsHint")} inputMode="numeric" optional />
+          {draft.value["/goods/declared/0/hs"] && <Input {...bind("/hs_edition")} inputMode="numeric" required />}
           <Select {...bind("/goods/confirmed")} options={t.options("confirmed")} optional />
           {isIrregular(threats) && <Select {...bind("/goods/concealment")} options={concealments} optional />}
         </div>

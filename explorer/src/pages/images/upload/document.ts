@@ -16,6 +16,8 @@ export const BLANK_FIELDS = {
   "/device/maker": "",
   "/device/model": "",
   "/goods/declared/0/description": "",
+  "/goods/declared/0/hs": "",
+  "/hs_edition": "2022",
   "/goods/confirmed": "",
   "/goods/concealment": "",
   "/licence/use": "",
@@ -56,6 +58,7 @@ export function documentOf(values: FormValues, views: ViewMetadata[], pseudonym:
   const captured = text("/captured");
   const container = text("/identifiers/0/value");
   const description = text("/goods/declared/0/description");
+  const hs = text("/goods/declared/0/hs")?.replace(/[.\s]/g, "");
   return {
     reference: text("/reference"),
     nature: text("/nature"),
@@ -73,8 +76,10 @@ export function documentOf(values: FormValues, views: ViewMetadata[], pseudonym:
     device: { maker: text("/device/maker"), model: text("/device/model") },
     identifiers: container && [{ scheme: "container", value: container }],
     ...conveyanceFields(values),
+    hs_edition: hs && text("/hs_edition"),
     goods: {
-      declared: description && [{ description }],
+      // A line of goods needs a description, so the code stands in for a missing one.
+      declared: (description ?? hs) && [{ description: description ?? `HS ${hs}`, hs }],
       irregularities: irregularitiesOf(values.threats),
       concealment: isIrregular(values.threats) ? text("/goods/concealment") : undefined,
       confirmed: text("/goods/confirmed"),
