@@ -69,7 +69,7 @@ pub(crate) struct Draws {
 /// returns a model's score of each case, and is called only if the control results lack the scores.
 pub(crate) fn check(
     cases: &[Case<'_>],
-    (models, is_comparison): (&[Candidate], bool),
+    models: &[Candidate],
     recompute: impl Fn(&Model) -> Vec<f64>,
 ) -> Draws {
     let mut draws = Draws::default();
@@ -129,7 +129,7 @@ pub(crate) fn check(
                 let may_be_selector = |model: &Candidate| {
                     let has_no_selections = !named.contains(model.name())
                         && model.external().is_some_and(External::reads_stored_scores);
-                    (Some(model.name()) == name || is_comparison && has_no_selections)
+                    (Some(model.name()) == name || has_no_selections)
                         && model.model().is_none()
                         && matches!(stored(model.name()), [None, Some(_)])
                 };

@@ -117,11 +117,7 @@ impl TrainingSet {
         let lookup = LookupBaseline::new(earlier, &cases);
         let mut test =
             Test { member: &self.member, references: &self.references, from, cases, lookup };
-        test.check_draws(
-            (&self.selectors, false),
-            (&[], &[]),
-            self.inputs.iter().map(Input::history_entry),
-        );
+        test.check_draws(&self.selectors, (&[], &[]), self.inputs.iter().map(Input::history_entry));
         let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
         let predictions = test.predict_cases(&models, self.inputs.iter().map(Input::history_entry));
         model.profile = test.profile(&predictions[0]);
@@ -218,11 +214,11 @@ impl Test<'_> {
     }
 
     /// Marks the random controls that were [drawn among the rest](crate::draws). `selectors` has
-    /// the models that may have selected the cases, and says whether the test is a comparison.
-    /// `known` has the models whose predictions are already computed.
+    /// the models that may have selected the cases, and `known` has the models whose predictions
+    /// are already computed.
     pub(crate) fn check_draws<'r>(
         &mut self,
-        selectors: (&[Candidate], bool),
+        selectors: &[Candidate],
         known: (&[&Model], &[Vec<Prediction>]),
         results: impl Iterator<Item = (Fingerprint, &'r PackedResult)> + Clone,
     ) -> Draws {

@@ -256,11 +256,7 @@ fn test_models(
     let mut test = Test { member, references, from, cases, lookup };
     let numbered_results = (0..).map(Fingerprint).zip(results);
     let mut predictions = test.predict_cases(&models, numbered_results.clone());
-    let draws = test.check_draws(
-        (selectors, candidates.len() > 1),
-        (&models, &predictions),
-        numbered_results,
-    );
+    let draws = test.check_draws(selectors, (&models, &predictions), numbered_results);
     let is_stand_in =
         |index: usize| candidates[index].model().is_some_and(|it| !std::ptr::eq(it, models[index]));
     let judge_candidate = |(index, predictions): (usize, &Vec<Prediction>)| {

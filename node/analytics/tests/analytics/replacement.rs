@@ -153,6 +153,15 @@ fn compare_with_a_broad_challenger(is_draw_first: fn(u32) -> bool) -> Review {
 
 /// Like [`compare_with_a_broad_challenger`], but the model's selections have `replacement`.
 fn compare_with_selections(is_draw_first: fn(u32) -> bool, replacement: Option<&Value>) -> Review {
+    let (history, scores) = simulate_selections(is_draw_first, replacement);
+    review(&history, vec![external("new/1", 0, None), external("old/1", 1, None)], Some(&scores))
+}
+
+/// Returns the controls of [`compare_with_selections`], and the challenger's scores.
+fn simulate_selections(
+    is_draw_first: fn(u32) -> bool,
+    replacement: Option<&Value>,
+) -> (History, BTreeMap<Fingerprint, f64>) {
     let mut generator = Generator(4);
     let mut history = History::default();
     let mut scores = BTreeMap::new();
@@ -178,7 +187,7 @@ fn compare_with_selections(is_draw_first: fn(u32) -> bool, replacement: Option<&
             }
         }
     }
-    review(&history, vec![external("new/1", 0, None), external("old/1", 1, None)], Some(&scores))
+    (history, scores)
 }
 
 #[test]
@@ -213,16 +222,23 @@ fn random_controls_that_were_drawn_among_the_rest_are_no_fair_cases() {
 }
 
 #[test]
-fn a_model_with_scores_only_for_the_random_controls_is_not_compared_on_an_unchecked_draw() {
+fn a_model_with_scores_only_for_the_random_controls_is_not_judged_on_an_unchecked_draw() {
     for selection in [
         json!({"reason": "model", "model": "old/1"}),
         json!({"reason": "model", "model": "national/9"}),
         json!({"reason": "model"}),
         json!({"reason": "risk-rule"}),
     ] {
-        let review = compare_with_selections(|_| false, Some(&selection));
-        assert_eq!((review.cases, review.difference), (0, None), "{selection}");
-        assert!(review.warnings.iter().any(|it| it.code == "unchecked-draw"), "{selection}");
+        let comparison = compare_with_selections(|_| false, Some(&selection));
+        let (history, _) = simulate_selections(|_| false, Some(&selection));
+        let alone = review(&history, vec![external("old/1", 1, None)], None);
+        if selection["model"] != "old/1" {
+            assert_eq!(alone.models[0].judgement.verdict, Verdict::TooFewCases, "{selection}");
+        }
+        for review in [comparison, alone] {
+            assert_eq!((review.cases, review.difference), (0, None), "{selection}");
+            assert!(review.warnings.iter().any(|it| it.code == "unchecked-draw"), "{selection}");
+        }
     }
 }
 
