@@ -8,7 +8,7 @@ use std::{
     process::Command,
 };
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::{cargo::root, sources};
 
@@ -85,7 +85,9 @@ fn the_dashboard_can_be_imported_and_asks_for_metrics_that_exist() {
     }
     let variables = dashboard["templating"]["list"].as_array().expect("variables");
     assert!(variables.iter().any(|variable| variable["type"] == "datasource"));
-    let panels = dashboard["panels"].as_array().expect("panels");
+    let shown = dashboard["panels"].as_array().expect("panels");
+    let folded = shown.iter().filter_map(|row| row["panels"].as_array()).flatten();
+    let panels = Vec::from_iter(shown.iter().chain(folded));
     let ids: BTreeSet<_> = panels.iter().map(|panel| panel["id"].as_u64()).collect();
     assert_eq!(ids.len(), panels.len(), "ids of panels are unique");
     let mut samples = BTreeSet::new();
@@ -97,6 +99,60 @@ fn the_dashboard_can_be_imported_and_asks_for_metrics_that_exist() {
     }
     assert!(samples.len() > 30, "{samples:?}");
     assert_documented("the dashboard", &samples);
+}
+
+/// Returns the colour and the text with which a panel shows a value.
+fn shown_as(panel: &Value, value: i64) -> String {
+    let settings = &panel["fieldConfig"]["defaults"];
+    let mut steps = settings["thresholds"]["steps"].as_array().into_iter().flatten();
+    let step = steps.rfind(|it| it["value"].as_i64().is_none_or(|from| from <= value));
+    let text = settings["mappings"][0]["options"][value.to_string()]["text"].as_str();
+    let colour = step.and_then(|it| it["color"].as_str()).unwrap_or_default();
+    format!("{colour} {}", text.map_or(value.to_string(), str::to_owned))
+}
+
+#[test]
+fn the_first_row_of_the_dashboard_is_red_for_a_node_that_is_down() {
+    let dashboard: Value = serde_json::from_str(&read("ops/grafana/precinto.json")).expect("JSON");
+    let series = [
+        (r#"up{job="precinto",instance="down"}"#, 0),
+        (r#"up{job="precinto",instance="good"}"#, 1),
+        (r#"up{job="precinto",instance="bad"}"#, 1),
+        (r#"precinto_problems{instance="good",code="vault"}"#, 0),
+        (r#"precinto_identity_days_left{instance="good",key="a"}"#, 2_912_073),
+        (r#"precinto_problems{instance="bad",code="vault"}"#, 1),
+        (r#"precinto_outstanding_records{instance="bad",state="owed"}"#, 7),
+        (r#"precinto_vault_defects{instance="bad",kind="missing"}"#, 2),
+        (r#"precinto_identity_days_left{instance="bad",key="a"}"#, 40),
+        (r#"precinto_tls_certificate_expiry_seconds{instance="bad"}"#, 3 * 86_400),
+    ];
+    let expected = [
+        [(0, "red Down"), (1, "green Up"), (1, "green Up")],
+        [(-1, "red Node is down"), (0, "green None"), (1, "red Problem")],
+        [(-1, "red Unknown"), (0, "green 0"), (7, "orange 7")],
+        [(-1, "red Unknown"), (0, "green 0"), (2, "red 2")],
+        [(-36_500, "red Unknown"), (36_500, "green None"), (3, "red 3")],
+    ];
+    let panels = dashboard["panels"].as_array().unwrap();
+    let first_row = Vec::from_iter(panels.iter().filter(|it| it["gridPos"]["y"] == 1));
+    assert_eq!(first_row.len(), expected.len());
+    let mut queries = Vec::new();
+    for (panel, expected) in first_row.into_iter().zip(expected) {
+        let mut samples = Vec::new();
+        for (instance, (value, shown)) in ["down", "good", "bad"].into_iter().zip(expected) {
+            assert_eq!(shown_as(panel, value), shown, "{}", panel["title"]);
+            let labels = format!("{{instance={instance:?}}}");
+            samples.push(json!({ "labels": labels, "value": value }));
+        }
+        let query = panel["targets"][0]["expr"].as_str().unwrap().replace("$instance", ".*");
+        let query = format!("sum by (instance) ({query})");
+        queries.push(json!({ "expr": query, "eval_time": "0m", "exp_samples": samples }));
+    }
+    let series = series.map(|(name, value)| json!({ "series": name, "values": value.to_string() }));
+    let test = json!({ "interval": "1m", "input_series": series, "promql_expr_test": queries });
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("dashboard.test.yml");
+    fs::write(&file, json!({ "tests": [test] }).to_string()).unwrap();
+    run_where_there("promtool", Command::new("promtool").args(["test", "rules"]).arg(&file));
 }
 
 #[test]
