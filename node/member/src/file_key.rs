@@ -29,6 +29,12 @@ impl FileKey {
         file_text.starts_with(ENCRYPTED_PREFIX)
     }
 
+    /// Whether the permission bits `mode` give others too much access to a secret file. The group
+    /// may access an encrypted file, because Kubernetes grants that access to a whole volume.
+    pub fn is_exposed(mode: u32, file_text: &str) -> bool {
+        mode & if FileKey::is_encrypted(file_text) { 0o007 } else { 0o077 } != 0
+    }
+
     /// Encrypts a text, and returns one line without a line feed.
     pub fn encrypt(&self, text: &str) -> String {
         let nonce = XNonce::from(random_bytes::<NONCE_BYTES>());
@@ -84,6 +90,14 @@ mod tests {
             cipher.decrypt(XNonce::from_slice(&bytes[..24]), &bytes[24..]).unwrap(),
             b"secret"
         );
+    }
+
+    #[test]
+    fn the_group_may_access_only_an_encrypted_file() {
+        let encrypted = FileKey::new(&[1; 32]).encrypt("secret");
+        let exposed = |text| [0o600, 0o660, 0o604].map(|mode| FileKey::is_exposed(mode, text));
+        assert_eq!(exposed(&encrypted), [false, false, true]);
+        assert_eq!(exposed("secret"), [false, true, true]);
     }
 
     #[test]

@@ -8,6 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, bail};
+use precinto_member::FileKey;
 use precinto_protocol::keys::SigningKey;
 use zeroize::Zeroizing;
 
@@ -42,21 +43,25 @@ pub fn read(path: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
     parse(&read_text(path)?).with_context(|| format!("invalid key file {}", path.display()))
 }
 
-/// Reads a secret file as text. Fails if its permissions give other users access.
+/// Reads a secret file as text. Fails if its permissions [expose](FileKey::is_exposed) it.
 pub fn read_text(path: &Path) -> anyhow::Result<Zeroizing<String>> {
     let name = path.display();
     let metadata =
         fs::metadata(path).with_context(|| format!("cannot read the key file {name}"))?;
-    if metadata.permissions().mode() & 0o077 != 0 {
-        bail!("the key file {name} is accessible to other users: run `chmod 600 {name}`");
-    }
     let text = crate::files::read_small_text(path);
-    Ok(Zeroizing::new(text.with_context(|| format!("cannot read the key file {name}"))?))
+    let text = Zeroizing::new(text.with_context(|| format!("cannot read the key file {name}"))?);
+    if FileKey::is_exposed(metadata.permissions().mode(), &text) {
+        bail!(
+            "the key file {name} is accessible to other users: run `chmod 600 {name}`. Only a key \
+             that `precinto node protect-keys` has encrypted may be accessible to the group"
+        );
+    }
+    Ok(text)
 }
 
 /// Parses a secret in the format of a secret file.
 pub fn parse(text: &str) -> anyhow::Result<Zeroizing<[u8; 32]>> {
-    if precinto_member::FileKey::is_encrypted(text) {
+    if FileKey::is_encrypted(text) {
         bail!(
             "its node has encrypted the key; `precinto node lookup-key` writes a readable lookup key"
         );

@@ -112,7 +112,7 @@ impl StorageError {
     }
 
     /// Whether the operating system denied access to a file.
-    pub(crate) fn is_permission_denied(&self) -> bool {
+    pub fn is_permission_denied(&self) -> bool {
         matches!(self, StorageError::Io(message) if message.contains(PERMISSION_DENIED))
     }
 

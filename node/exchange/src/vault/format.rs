@@ -27,7 +27,7 @@ const MARKER: &[u8] = b"format";
 /// Returns whether the directory has a vault.
 pub(super) fn check(directory: &Path) -> Result<bool, VaultError> {
     let damaged = |reason: &dyn ToString| VaultError::DamagedDatabase(reason.to_string());
-    if !directory.join("CURRENT").exists() {
+    if !directory.join("CURRENT").try_exists()? {
         // Refuse a directory that still has data: RocksDB would start an empty database there, and
         // delete the old table files.
         let mut files = fs::read_dir(directory).into_iter().flatten().flatten().map(|it| it.path());

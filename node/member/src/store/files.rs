@@ -165,6 +165,13 @@ impl MemberStore {
         self.section(name).values.clone()
     }
 
+    /// Returns a function that gives the time of the last write of a key in a section, by the
+    /// writer's clock.
+    pub(crate) fn write_times(&self, name: &str) -> impl Fn(&str) -> u64 + use<> {
+        let section = self.section(name);
+        move |key| section.written_ms(key)
+    }
+
     /// Applies `change` to the values of a section, and returns its result once they are on disk.
     /// `change` must not write to the store itself.
     pub fn change<T, E: From<StoreError>>(
@@ -308,18 +315,18 @@ pub(super) fn json_files(directory: &Path) -> Result<BTreeMap<String, PathBuf>, 
     Ok(files)
 }
 
-/// Returns the plaintext of a file that only its owner may read.
+/// Returns the plaintext of a secret file, unless its permissions expose it.
 pub(super) fn read_secret(
     path: &Path,
     key: Option<&FileKey>,
 ) -> Result<Zeroizing<String>, StoreError> {
     let to_error = |error| StoreError::new(path, error);
-    if fs::metadata(path).map_err(to_error)?.permissions().mode() & 0o077 != 0 {
+    let stored = Zeroizing::new(fs::read_to_string(path).map_err(to_error)?);
+    if FileKey::is_exposed(fs::metadata(path).map_err(to_error)?.permissions().mode(), &stored) {
         let problem =
             "the file contains secrets and is readable by other users: run `chmod 600` on it";
         return Err(StoreError::new(path, problem));
     }
-    let stored = Zeroizing::new(fs::read_to_string(path).map_err(to_error)?);
     FileKey::decrypt_if_encrypted(key, &stored).map_err(|problem| StoreError::new(path, problem))
 }
 

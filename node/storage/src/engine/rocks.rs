@@ -33,7 +33,7 @@ impl RocksEngine {
         path: &Path,
         tables: &'static [Table],
     ) -> Result<RocksEngine, StorageError> {
-        if exists(path) {
+        if exists(path)? {
             return Err(StorageError::Exists { path: path.into() });
         }
         Self::open_or_create(path, tables, true)
@@ -51,7 +51,7 @@ impl RocksEngine {
         tables: &'static [Table],
         last_required: Table,
     ) -> Result<RocksEngine, StorageError> {
-        if !exists(path) {
+        if !exists(path)? {
             return Err(StorageError::Missing { path: path.into() });
         }
         mark_damaged_headers(path).map_err(|error| to_storage_error(tables, error))?;
@@ -79,7 +79,7 @@ impl RocksEngine {
         path: &Path,
         tables: &'static [Table],
     ) -> Result<RocksEngine, StorageError> {
-        if !exists(path) {
+        if !exists(path)? {
             return Err(StorageError::Missing { path: path.into() });
         }
         check_headers(path).map_err(|error| to_storage_error(tables, error))?;
@@ -127,8 +127,9 @@ fn is_raft_log(tables: &[Table]) -> bool {
 }
 
 /// Whether `path` holds a database. Checks for the file `CURRENT`, which RocksDB creates last.
-pub(crate) fn exists(path: &Path) -> bool {
-    path.join("CURRENT").exists()
+pub(crate) fn exists(path: &Path) -> Result<bool, StorageError> {
+    let exists = path.join("CURRENT").try_exists();
+    exists.map_err(|error| StorageError::Io(format!("{}: {error}", path.display())))
 }
 
 fn column_family(db: &DB, table: Table) -> &ColumnFamily {

@@ -263,10 +263,10 @@ impl Sso {
 
 fn read_secret(file: &Path, key: Option<&FileKey>) -> Result<ClientSecret, String> {
     let unreadable = |error: std::io::Error| format!("cannot read {}: {error}", file.display());
-    if fs::metadata(file).map_err(unreadable)?.permissions().mode() & 0o077 != 0 {
+    let text = Zeroizing::new(fs::read_to_string(file).map_err(unreadable)?);
+    if FileKey::is_exposed(fs::metadata(file).map_err(unreadable)?.permissions().mode(), &text) {
         return Err(format!("other users can access {0}; run `chmod 600 {0}`", file.display()));
     }
-    let text = Zeroizing::new(fs::read_to_string(file).map_err(unreadable)?);
     let text = FileKey::decrypt_if_encrypted(key, &text)
         .map_err(|error| format!("{}: {error}", file.display()))?;
     if text.trim().is_empty() {
