@@ -33,6 +33,7 @@ use precinto_storage::{ChannelDirectory, Ledger, LedgerView, Segment, StorageErr
 use crate::{
     BlockRead,
     audit::{Audit, AuditError, Refusal},
+    cuts::end_of_archive,
     mutated::mutated,
     open::{OpenError, Tools},
     read_block_range,
@@ -266,7 +267,7 @@ impl Backfill {
             return Ok(Step::Progressed);
         }
         if attempt.blocks.is_empty() {
-            return self.request_blocks(histories);
+            return self.request_blocks(ledger, histories);
         }
         let Some(reason) = attempt.execute(&self.genesis, &self.tools)? else {
             return Ok(Step::Progressed);
@@ -365,9 +366,16 @@ impl Backfill {
     }
 
     /// Chooses the source of the next blocks.
-    fn request_blocks(&mut self, histories: &PeerHistories) -> Result<Step, BackfillError> {
+    fn request_blocks(
+        &mut self,
+        ledger: &Ledger,
+        histories: &PeerHistories,
+    ) -> Result<Step, BackfillError> {
         let from = self.replayed_height() + 1;
-        let archive = self.archive()?;
+        // The archive's blocks after a cut belong to no history. If the cut cannot be read, the
+        // audit refuses the first block that follows them.
+        let is_cut = |archive: &LedgerView| matches!(end_of_archive(&ledger.view(), archive), Ok(Some((_, end))) if from > end.height);
+        let archive = self.archive()?.filter(|archive| !is_cut(archive));
         let attempt = self.attempt.as_mut().expect("blocks are requested only during an attempt");
         let peers = histories
             .iter()
@@ -406,7 +414,7 @@ impl Backfill {
             other => {
                 self.receive(Vec::new());
                 other.map_err(BackfillError::Archive)?;
-                self.request_blocks(histories)
+                self.request_blocks(ledger, histories)
             }
         }
     }

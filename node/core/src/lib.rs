@@ -41,6 +41,7 @@ mod block_range;
 pub mod boundary;
 mod buffered;
 mod compare;
+pub mod cuts;
 mod event;
 pub mod evidence;
 pub mod intake;

@@ -24,7 +24,6 @@ use precinto_protocol::{
     keys::verify_signature,
     log::{Frontier, root_of},
     membership::Membership,
-    outcome::OutcomeRecord,
     proof::{Head, Seal},
     registry::{FIRST_ROOT_SIGNER, RegistryKey, SignerSet},
     state::Entry,
@@ -35,6 +34,7 @@ use precinto_storage::{BlockSummary, Ledger, LogBatch, RaftLog, SnapshotMark, St
 use crate::{
     StatePort,
     boundary::{Boundary, boundary},
+    cuts::{LedgerHeight, Loss},
     open::{OpenError, Tools},
     replay::{Replay, ReplayError, ReplayedBlock},
 };
@@ -46,7 +46,7 @@ const POSITION_GAP: u64 = 100_000;
 const READ_BATCH_BYTES: u64 = 8 * 1024 * 1024;
 
 /// A root statement that members pass to each other for signing.
-/// CBOR `[signed statement, configuration, [transaction id, ...]]`.
+/// CBOR `[signed statement, configuration, [transaction id, ...], ?[height, ...]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StatementFile {
     /// The statement, with the signatures so far.
@@ -59,6 +59,9 @@ pub struct StatementFile {
     /// The transactions that a recovery cuts off, as far as the drafting node knew them.
     #[n(2)]
     pub cut_off: Vec<TransactionId>,
+    /// The heights that the members reported for a recovery. The signatures do not cover them.
+    #[n(3)]
+    pub heights: Option<Vec<LedgerHeight>>,
 }
 
 /// The reason why a recovery was not drafted or applied. The ledger is unchanged unless storage
@@ -216,7 +219,37 @@ impl Survivor<'_> {
             signed: SignedStatement { statement, signatures: Vec::new(), seal },
             configuration,
             cut_off,
+            heights: None,
         })
+    }
+
+    /// Returns the transactions that the Raft log holds after the ledger's last block.
+    ///
+    /// # Errors
+    /// Any storage error.
+    pub fn unexecuted(&self) -> Result<Vec<TransactionId>, StorageError> {
+        self.raft_transactions_after(self.ledger.head().map_or(0, |head| head.applied.index))
+    }
+
+    /// Returns all that the ledger and the Raft log hold above `cut_height`. Changes nothing.
+    ///
+    /// # Errors
+    /// See [`RecoveryError`].
+    pub fn loss(&self, cut_height: u64) -> Result<Loss, RecoveryError> {
+        let mut loss = Loss::after(&self.ledger.view(), cut_height)?;
+        let head = self.ledger.head().ok_or(OpenError::Empty)?;
+        let mut replay = self.begin_replay()?;
+        // The other voters may have committed these blocks, so their effects matter too.
+        for block in self.blocks_after(head.applied.index)? {
+            let executed =
+                replay.execute(&PreparedBlock::new(block.clone(), &self.tools.keys), None).ok();
+            let effects = executed.as_ref().map(|it| &it.effects);
+            if effects.is_none_or(|it| it.height > cut_height) {
+                loss.add_unexecuted(&block, effects);
+            }
+            executed.map(|it| replay.advance(it)).transpose()?;
+        }
+        Ok(loss)
     }
 
     /// Checks a recovery's file against this ledger, which must end at the cut. The ledger may be
@@ -320,9 +353,8 @@ impl Survivor<'_> {
             && block.log_root == cut.root
             && block.height < head.block.height
         {
-            return Err(RecoveryError::BeyondCut(
-                self.executed_after(block.height, head.block.height)?,
-            ));
+            let lost = Loss::after(&self.ledger.view(), block.height)?.transactions;
+            return Err(RecoveryError::BeyondCut(lost.iter().map(|it| it.id).collect()));
         }
         if !recovery.survivors.contains(node) {
             return Err(bad_statement(format!(
@@ -408,32 +440,6 @@ impl Survivor<'_> {
             .map(|transaction| transaction.id())
             .collect())
     }
-
-    /// Returns the transactions that were executed at the heights `cut_height + 1..=last_height`.
-    fn executed_after(
-        &self,
-        cut_height: u64,
-        last_height: u64,
-    ) -> Result<Vec<TransactionId>, RecoveryError> {
-        let view = self.ledger.view();
-        let mut executed = Vec::new();
-        for height in cut_height + 1..=last_height {
-            let Some(Ok(block)) = view.block(height)?.map(|bytes| Block::decode(&bytes)) else {
-                continue;
-            };
-            for transaction in
-                block.content().items.iter().filter_map(|item| Transaction::decode(item).ok())
-            {
-                let id = transaction.id();
-                let outcome = view
-                    .outcome(&id.0)?
-                    .map(|stored| cbor::decode::<OutcomeRecord>(&stored.bytes))
-                    .transpose()?;
-                executed.extend(outcome.filter(|record| record.height == height).map(|_| id));
-            }
-        }
-        Ok(executed)
-    }
 }
 
 /// Refuses a ledger whose last block is not the cut.
@@ -441,8 +447,12 @@ fn check_history(last: &BlockSummary, cut: &Checkpoint) -> Result<(), Objection>
     if (last.log_size, last.log_root) == (cut.size, cut.root) {
         return Ok(());
     }
+    let advice = match last.log_size < cut.size {
+        true => ". `precinto root apply` takes the missing blocks from --archive",
+        false => "",
+    };
     Err(bad_statement(format!(
-        "this ledger does not have the history that the statement names ({} leaves, root {}); it has {} leaves, root {}",
+        "this ledger does not have the history that the statement names ({} leaves, root {}); it has {} leaves, root {}{advice}",
         cut.size, cut.root, last.log_size, last.log_root
     )))
 }

@@ -136,6 +136,10 @@ pub const SLOW_CLIENT: &str = "slow-client";
 pub const TOO_MANY_WEBHOOKS: &str = "too-many-webhooks";
 /// No webhook has this id.
 pub const UNKNOWN_WEBHOOK: &str = "unknown-webhook";
+/// The node does not list this problem.
+pub const UNKNOWN_PROBLEM: &str = "unknown-problem";
+/// A position refers to blocks that a recovery has discarded.
+pub const LEDGER_CUT: &str = "ledger-cut";
 /// The batch was not submitted because other rows are bad.
 pub const NOT_SUBMITTED: &str = "not-submitted";
 /// The bytes are not a deterministically encoded transaction or statement.
@@ -283,6 +287,8 @@ const HTTP_API: &[CodeInfo] = &[
     info(SLOW_CLIENT, 503, "Client too slow", "Connect again with the last event id, and read faster or filter more."),
     info(TOO_MANY_WEBHOOKS, 409, "Too many webhooks", "Remove an unused webhook, or let one receiver forward the events."),
     info(UNKNOWN_WEBHOOK, 404, "Unknown webhook", "List this node's webhooks."),
+    info(UNKNOWN_PROBLEM, 404, "Problem not listed", "List the node's problems. A problem of an additional channel must be acknowledged in that channel."),
+    info(LEDGER_CUT, 409, "Ledger was cut", "A recovery has discarded blocks that you had read. Start the list again, or resume the events at the position that the error names."),
     info(NOT_SUBMITTED, 422, "Not submitted", "Correct the bad rows, or send the batch with mode `skip-bad`."),
 ];
 

@@ -50,8 +50,8 @@ pub use library::LibraryPort;
 pub use loading::LoadProgress;
 pub use port::{
     Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
-    CutOff, EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView,
-    OfficerCall, ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole,
+    Cut, CutOff, Epochs, EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus,
+    NodeView, OfficerCall, ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole,
     TransactionView, Wait,
 };
 pub use proof::{ProofPort, StateValue};

@@ -58,6 +58,11 @@ impl Code {
         self.kind().severity == Severity::Service
     }
 
+    /// Whether this problem ends only when an admin acknowledges it.
+    pub fn needs_acknowledgement(self) -> bool {
+        matches!(self, Code::LostTransactions | Code::WebhookCut)
+    }
+
     /// Returns the severity label used in the API and the metrics.
     pub fn severity(self) -> &'static str {
         if self.kind().severity == Severity::Warning { "warning" } else { "critical" }
@@ -67,7 +72,7 @@ impl Code {
 codes! {
     CutOff, "cut-off", Service,
         "This node has been out of contact with the majority of the voters for five seconds. The node marks its answers as possibly out of date, and refuses writes",
-        "Restore the links to the voters that the problem names. If other members list this node as retired, stop this node permanently. If most voters are lost, recover the network";
+        "Restore the links to the voters that the problem names. If other members list this node as retired, stop this node permanently. If most voters are lost, follow LOST-NODES.md";
     NoLeader, "no-leader", Service,
         "The voters are electing a leader",
         "Wait a few seconds";
@@ -122,6 +127,12 @@ codes! {
     RecoveryPending, "recovery-pending", Critical,
         "A recovery has begun, and the channel refuses all writes until the members' signed decision (the recovery statement) is on the ledger",
         "Apply the recovery statement at the other surviving nodes with `precinto root apply`, and start them";
+    LostTransactions, "lost-transactions", Critical,
+        "A recovery has discarded transactions that this node or its backup held. A suspended firm may be valid again, and an erased record readable",
+        "Send the list to every member of the channel, whose officers repeat their transactions. Then acknowledge the problem";
+    WebhookCut, "webhook-cut", Critical,
+        "A webhook may have delivered events that a recovery has discarded. A receiver that does not read the field `epoch` ignores the new events, because they have the same ids",
+        "Make each listed receiver forget the events from the named position on. Then acknowledge the problem, and the node delivers again from that position";
     ChannelStopped, "channel-stopped", Critical,
         "An additional channel failed to start, or has a problem that stops its service",
         "Run `precinto status` with `--channel`. After a failed start, fix the cause and restart the node";

@@ -26,6 +26,7 @@ pub mod key_source;
 pub mod keyfile;
 pub mod last_backup;
 pub mod logging;
+pub mod lost;
 pub mod manifest;
 pub mod network_config;
 pub mod node;

@@ -17,6 +17,9 @@ use crate::{
     types::Event,
 };
 
+/// Header with the epoch of a request's position, or of a response's events.
+const EPOCH_HEADER: &str = "precinto-epoch";
+
 /// First pause after a failed connection; doubled each time.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 
@@ -32,6 +35,10 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(8);
 pub struct EventFilter {
     /// Start position: a height, or `<height>-<index>` of the first event; `0` for all events.
     /// Default: the next block.
+    ///
+    /// Append `@<epoch>` to a stored position, so that the stream fails with `ledger-cut` if a
+    /// recovery has discarded the position. The error's hint names the position at which to
+    /// continue. An event's `epoch` is in its JSON: see [`with_json`](crate::with_json).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
     /// Only events of this contract.
@@ -53,10 +60,16 @@ pub type EventStream = BoxStream<'static, Result<Event, ClientError>>;
 impl Client {
     /// Streams the events that match `filter`, and reconnects and resumes automatically. If the
     /// node refuses the request or stays unreachable, the stream ends with an error.
-    pub fn events(&self, filter: EventFilter) -> EventStream {
+    pub fn events(&self, mut filter: EventFilter) -> EventStream {
+        let from = filter.from.clone().unwrap_or_default();
+        let epoch = from.split_once('@').map(|(position, epoch)| {
+            filter.from = Some(position.into());
+            epoch.to_owned()
+        });
         let reader = EventReader {
             client: self.clone(),
             filter,
+            epoch,
             last_id: None,
             body: None,
             parser: Parser::default(),
@@ -87,6 +100,8 @@ struct EventReader {
     filter: EventFilter,
     /// Id of the last message received. A new connection resumes after it.
     last_id: Option<String>,
+    /// The epoch to which the position belongs, if it is known.
+    epoch: Option<String>,
     body: Option<BoxStream<'static, reqwest::Result<Vec<u8>>>>,
     parser: Parser,
     unhandled_messages: VecDeque<Message>,
@@ -118,6 +133,8 @@ impl EventReader {
     async fn read(&mut self) -> Result<(), ClientError> {
         if self.body.is_none() {
             let response = check_status(self.request().send().await?).await?;
+            let epoch = response.headers().get(EPOCH_HEADER).and_then(|it| it.to_str().ok());
+            self.epoch = epoch.map(str::to_owned).or(self.epoch.take());
             let bytes = response.bytes_stream();
             self.body = Some(bytes.map(|bytes| bytes.map(|bytes| bytes.to_vec())).boxed());
             self.parser = Parser::default();
@@ -130,7 +147,10 @@ impl EventReader {
     }
 
     fn request(&self) -> RequestBuilder {
-        let request = self.client.request(Method::GET, &["v1", "events"]).query(&self.filter);
+        let mut request = self.client.request(Method::GET, &["v1", "events"]).query(&self.filter);
+        if let Some(epoch) = &self.epoch {
+            request = request.header(EPOCH_HEADER, epoch);
+        }
         match &self.last_id {
             Some(id) => request.header("last-event-id", id),
             None => request,

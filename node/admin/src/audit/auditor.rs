@@ -274,15 +274,21 @@ impl Auditor {
         self.audit.ledger().head().expect("an opened ledger has a genesis").block
     }
 
-    /// Checks that the source agrees with the newest audited block, which may have come from
-    /// another source. Records a finding and returns `false` if the source has a different block at
-    /// that height.
+    /// Checks that the source agrees with the audited blocks, which may have come from another
+    /// source. Records a finding and returns `false` if the newest block that both have differs.
     fn agrees_with_source(&mut self) -> anyhow::Result<bool> {
-        let audited_head = self.head();
+        let mut audited_head = self.head();
         if audited_head.height == 0 {
             return Ok(true);
         }
-        let range = self.source.blocks(audited_head.height)?;
+        let mut range = self.source.blocks(audited_head.height)?;
+        // A shorter ledger is either behind, or has been cut by a recovery.
+        if (1..audited_head.height).contains(&range.newest)
+            && let Some(summary) = self.audit.ledger().view().summary(range.newest)?
+        {
+            range = self.source.blocks(summary.height)?;
+            audited_head = summary;
+        }
         let Some(ExecutedBlock { block, .. }) = range.blocks.first() else { return Ok(true) };
         let header = Block::decode(block).ok().map(|block| block.header);
         if header.is_some_and(|it| it.content == audited_head.content_hash) {

@@ -3,10 +3,15 @@
 //! A recovery continues the ledger from a checkpoint, called the *cut*. A *survivor* is an existing
 //! node that continues, and a *successor* is a new node that replaces a lost one.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use precinto_core::recovery::{RecoveryError, StatementFile};
+use precinto_core::{
+    StatePort,
+    cuts::Loss,
+    recovery::{RecoveryError, StatementFile},
+};
+use precinto_execution::Registry;
 use precinto_protocol::{
     cbor,
     governance::{Objection, RootAction},
@@ -15,7 +20,7 @@ use precinto_protocol::{
     transaction::TransactionId,
 };
 use precinto_server::{
-    files,
+    files, lost,
     node_config::{CONTACTS_FILE, EPOCH_FILE, RECOVERY_FILE},
 };
 use serde::{Deserialize, Serialize};
@@ -24,6 +29,7 @@ use super::{
     archive::AuditedArchive,
     decision::resulting_configuration,
     document::{invalid_statement, read_statement, write_atomically},
+    heights::cut_height,
     storage::Storage,
 };
 
@@ -56,10 +62,13 @@ pub struct RecoveryReport {
     pub lost: Vec<String>,
     /// The file with this report; a successor has none.
     pub report: Option<String>,
+    /// The file that lists the lost transactions in words, if there are any.
+    #[serde(default)]
+    pub list: Option<PathBuf>,
 }
 
 /// Applies the recovery in `file` to the stopped node in `dir`, which is a survivor or a successor.
-/// If the node is a successor that starts the new Raft group, it takes its ledger from `archive`.
+/// A node that starts the new Raft group takes the blocks that it lacks from `archive`.
 pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<RecoveryReport> {
     let file = read_statement(file)?;
     let statement = &file.signed.statement;
@@ -101,6 +110,7 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
         digest,
         lost: Vec::new(),
         report: None,
+        list: None,
     };
     if successor
         .is_some_and(|it| it.request.successor.storage_id != storage.ledger.identity().storage_id)
@@ -109,7 +119,20 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
             "the statement registers another node {node} than the one in this directory"
         )));
     }
+    let cut_height = cut_height(&file).ok_or_else(|| invalid_statement("the seal is missing"))?;
+    let list_backup = |report: RecoveryReport| -> anyhow::Result<RecoveryReport> {
+        let Some(backup) = storage.backup()? else { return Ok(report) };
+        // The node itself lists a backup from before an earlier recovery.
+        let backup_epoch = Registry::new(&StatePort(backup.clone())).epoch()?;
+        if u64::from(backup_epoch) != statement.checkpoint.epoch {
+            return Ok(report);
+        }
+        let loss = Loss::after(&backup, cut_height)?;
+        let lost = loss.transactions.iter().map(|it| it.id.0.to_hex()).collect();
+        Ok(RecoveryReport { lost, list: lost::write_list(dir, epoch, &loss)?, ..report })
+    };
     if joins_group_later {
+        let report = list_backup(report)?;
         return apply_to_successor(&file, dir, epoch).map(|()| report);
     }
     if successor.is_some() {
@@ -118,7 +141,8 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
                 "node {node} starts the new epoch, so it needs the ledger: pass --archive"
             ))
         })?;
-        AuditedArchive::audit(archive, dir)?.import(&statement.checkpoint, &storage)?;
+        AuditedArchive::audit(archive, dir)?.import(&file, &storage)?;
+        let report = list_backup(report)?;
         // Write the list of nodes. Commands need it to find a node that is not in the genesis.
         write_atomically(
             &dir.join(CONTACTS_FILE),
@@ -128,7 +152,11 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
             |_: &[TransactionId]| write_atomically(&dir.join(RECOVERY_FILE), &cbor::encode(&file));
         return storage.execute(|node| node.apply(&file.signed, store_statement)).map(|()| report);
     }
-    apply_to_survivor(&file, &storage, dir, report)
+    let is_behind = storage.ledger.head().is_some_and(|head| head.block.height < cut_height);
+    if let Some(archive) = archive.filter(|_| is_behind && recovery.survivors.contains(node)) {
+        AuditedArchive::audit(archive, dir)?.import(&file, &storage)?;
+    }
+    apply_to_survivor((&file, cut_height), &storage, dir, report)
 }
 
 /// Returns whether the node has stored this statement. Fails if the node has stored a different
@@ -183,11 +211,14 @@ fn apply_to_successor(file: &StatementFile, dir: &Path, epoch: u64) -> anyhow::R
 }
 
 fn apply_to_survivor(
-    file: &StatementFile,
+    (file, cut_height): (&StatementFile, u64),
     storage: &Storage,
     dir: &Path,
     base_report: RecoveryReport,
 ) -> anyhow::Result<RecoveryReport> {
+    // A node that has never run has lost nothing, and is refused below.
+    let loss = storage.ledger.head().map(|_| storage.execute(|node| Ok(node.loss(cut_height)?)));
+    let loss = loss.transpose()?.unwrap_or_default();
     let report_file = dir.join(format!("lost-epoch-{}.json", base_report.epoch));
     let write_report =
         |outcome: Outcome, lost: &[TransactionId]| -> anyhow::Result<RecoveryReport> {
@@ -201,6 +232,7 @@ fn apply_to_survivor(
                 digest,
                 lost,
                 report,
+                list: lost::write_list(dir, base_report.epoch, &loss)?,
             };
             write_atomically(&report_file, &serde_json::to_vec_pretty(&final_report)?)?;
             Ok(final_report)

@@ -1,6 +1,5 @@
-//! Recovery from a ledger archive, when no node survives. Nothing in an archive is trusted: its
-//! blocks are executed again. The *cut* is the checkpoint from which the recovered ledger
-//! continues.
+//! Recovery from a ledger archive. Nothing in an archive is trusted: its blocks are executed again.
+//! The *cut* is the checkpoint from which the recovered ledger continues.
 
 use std::{
     fs,
@@ -9,7 +8,7 @@ use std::{
 };
 
 use anyhow::Context;
-use precinto_core::replay::Replay;
+use precinto_core::{recovery::StatementFile, replay::Replay};
 use precinto_execution::PreparedBlock;
 use precinto_protocol::{block::Block, checkpoint::Checkpoint, hash::sha256};
 use precinto_server::{
@@ -33,8 +32,7 @@ pub fn newer_backup_warning(dir: &Path, cut: &Checkpoint) -> Option<String> {
     let last_block =
         ChannelDirectory::new(&config.data).open_archive(&cut.genesis).ok()?.head().ok()??.block;
     (last_block.log_size > cut.size).then(|| format!(
-        "the backup of node {} continues beyond the cut, up to block {}. To keep those transactions, start no node, and \
-         draft the recovery from the archive of that backup",
+        "the backup of node {} continues beyond the cut, up to block {}, so the recovery loses those blocks",
         config.node, last_block.height
     ))
 }
@@ -70,9 +68,10 @@ impl AuditedArchive {
         Ok(AuditedArchive { source, code, directory, summary })
     }
 
-    /// Copies the archive's modules and ledger into a successor's storage. The ledger must end at
-    /// `cut`. An interrupted call can be repeated.
-    pub(super) fn import(&self, cut: &Checkpoint, storage: &Storage) -> anyhow::Result<()> {
+    /// Copies the archive's modules, and the blocks that a node lacks, into the node's storage. The
+    /// archive must end at the statement's cut. An interrupted call can be repeated.
+    pub(super) fn import(&self, file: &StatementFile, storage: &Storage) -> anyhow::Result<()> {
+        let cut = &file.signed.statement.checkpoint;
         let Summary { height, log_size, log_root, .. } = &self.summary;
         if (*log_size, log_root) != (cut.size, &cut.root.to_hex()) {
             return Err(invalid_statement(format!(
@@ -80,6 +79,9 @@ impl AuditedArchive {
                  from which the statement was drafted"
             )));
         }
+        // This confirms the root keys in the file, with which the signatures were verified.
+        let audit = Storage::open_audit_or_node(self.directory.path())?;
+        audit.execute(|ledger| Ok(ledger.reproduce(file)?))?;
         for entry in fs::read_dir(&self.code)? {
             let file = entry?.path();
             let hash = file.file_stem().and_then(|stem| stem.to_str()?.parse().ok());
@@ -95,7 +97,8 @@ impl AuditedArchive {
                 for archived_block in self.source.blocks(replay.height() + 1)?.blocks {
                     let block =
                         PreparedBlock::new(Block::decode(&archived_block.block)?, &node.tools.keys);
-                    let executed = replay.execute(&block, Some(archived_block.state_root))?;
+                    let executed = replay.execute(&block, Some(archived_block.state_root));
+                    let executed = executed.context("the archive does not continue this ledger")?;
                     replay.commit(executed, archived_block.block)?;
                 }
             }

@@ -11,7 +11,11 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::{document::invalid_statement, draft::now_ms};
+use super::{
+    document::invalid_statement,
+    draft::now_ms,
+    heights::{self, ComparedLedger},
+};
 
 /// The content of a statement file. Hashes and ids are hexadecimal.
 #[derive(Debug, Default, Serialize)]
@@ -40,6 +44,10 @@ pub struct Decision {
     pub added: Vec<NodeSummary>,
     /// Ids of the transactions that a recovery discards, according to the node that drafted it.
     pub cut_off: Vec<String>,
+    /// Height of the last block that a recovery keeps.
+    pub height: Option<u64>,
+    /// The ledgers of the nodes, compared with the cut of a recovery.
+    pub ledgers: Vec<ComparedLedger>,
     /// Ids of the root keys that the statement registers, by member.
     pub root_keys: BTreeMap<MemberId, String>,
     /// The protocol version that the statement activates.
@@ -158,6 +166,8 @@ impl Decision {
                 ));
             }
             RootAction::Recover(_) => {
+                decision.height = heights::cut_height(file);
+                decision.ledgers = heights::compare(file);
                 for node in &new_configuration.nodes {
                     let list = match old_configuration.node(node.id) {
                         None => &mut decision.added,

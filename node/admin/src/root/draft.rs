@@ -31,6 +31,7 @@ use super::{
     calls::NextKey,
     decision::Decision,
     document::{Document, invalid_statement, read_statement, write_atomically},
+    heights::is_archive,
     seal,
     storage::Storage,
 };
@@ -100,23 +101,25 @@ fn unsigned_file(
     // Compute the effect only to check that the statement fits the configuration.
     statement.effect(&configuration, now_ms()?, &verify_signature)?;
     let signed = SignedStatement { statement, signatures: Vec::new(), seal: None };
-    Ok(StatementFile { signed, configuration, cut_off: Vec::new() })
+    Ok(StatementFile { signed, configuration, cut_off: Vec::new(), heights: None })
 }
 
 /// Drafts a recovery from the ledger of the stopped node in `dir`. `successors` are the request
 /// files of the replacement nodes.
 ///
-/// If the node in `dir` is not among `survivors`, `dir` is treated as an archive. It is then
-/// audited in a temporary directory under `scratch`, and the audit's summary is returned too.
+/// An archive, or a node that is not among `survivors`, is first audited in a temporary directory
+/// under `scratch`. The audit's summary is then returned too.
 pub fn draft_recovery(
     dir: &Path,
     survivors: Membership,
     successors: &[PathBuf],
     scratch: &Path,
 ) -> anyhow::Result<(StatementFile, Option<Summary>)> {
-    let node = NodeConfig::read(&dir.join(NODE_FILE))?.node;
-    let archive =
-        (!survivors.contains(node)).then(|| AuditedArchive::audit(dir, scratch)).transpose()?;
+    let config = NodeConfig::read(&dir.join(NODE_FILE))?;
+    let node = config.node;
+    let is_unnamed_node = !is_archive(&config) && !survivors.contains(node);
+    let needs_audit = is_unnamed_node || is_archive(&config);
+    let archive = needs_audit.then(|| AuditedArchive::audit(dir, scratch)).transpose()?;
     let storage =
         Storage::open_audit_or_node(archive.as_ref().map_or(dir, |it| it.directory.path()))?;
     if storage.ledger.head().is_none() {
@@ -134,10 +137,10 @@ pub fn draft_recovery(
     new_nodes.sort_by_key(|it| it.request.successor.id);
     let is_successor = |id: &&u64| new_nodes.iter().any(|it| it.request.successor.id == **id);
     let mut survivor_ids = survivors.voters.iter().chain(&survivors.learners);
-    if let Some(survivor) = survivor_ids.find(|id| archive.is_some() && !is_successor(id)) {
+    if let Some(survivor) = survivor_ids.find(|id| is_unnamed_node && !is_successor(id)) {
         return Err(invalid_statement(format!(
-            "node {node} drafts the recovery, so it must survive: name it with --voter or --learner. A recovery from an \
-             archive names only successors, and node {survivor} is none"
+            "node {node} drafts the recovery, so it must survive: name it with --voter or --learner. To keep node \
+             {survivor} without node {node}, draft the recovery from an archive (`precinto node archive`)"
         )));
     }
     let file = storage.execute(|survivor| Ok(survivor.draft(survivors, new_nodes)?))?;

@@ -10,6 +10,7 @@ mod calls;
 mod decision;
 mod document;
 mod draft;
+mod heights;
 mod seal;
 mod storage;
 
@@ -24,4 +25,5 @@ pub use decision::{Decision, NodeSummary};
 pub(crate) use document::write_atomically;
 pub use document::{Document, check_absent, write_new};
 pub use draft::{draft_enable, draft_recovery, draft_repair, draft_root_replacement, sign};
+pub use heights::{ComparedLedger, add_heights, measure_height, read_height};
 pub use precinto_core::{recovery::StatementFile, root_seal::SealFile};

@@ -17,7 +17,7 @@ use precinto_server::{
     },
     node_config::{NODE_FILE, NodeConfig},
 };
-use precinto_storage::{ChannelDirectory, Ledger, RaftLog};
+use precinto_storage::{ChannelDirectory, Ledger, LedgerView, RaftLog};
 
 use crate::audit::{AUDITOR_NODE_ID, CODE_DIRECTORY, DATA_DIRECTORY};
 
@@ -58,6 +58,13 @@ impl Storage {
         let genesis = read_genesis(genesis)?;
         let (raft_log, ledger) = ChannelDirectory::new(&data).open(node, &genesis.hash())?;
         Ok(Storage { genesis, raft_log, ledger, data, code })
+    }
+
+    /// Returns the ledger of the backup from which the node was restored, if the node still has it.
+    pub(super) fn backup(&self) -> anyhow::Result<Option<LedgerView>> {
+        let directory = ChannelDirectory::new(&self.data);
+        let opened = directory.has_archive().then(|| directory.open_archive(&self.genesis.hash()));
+        opened.transpose().context("cannot read the ledger of the node's backup")
     }
 
     /// Runs `work` on a thread with enough stack for contracts.

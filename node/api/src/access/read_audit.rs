@@ -75,6 +75,7 @@ pub(crate) struct ReadAudit {
     trail: Trail,
     audited: AuditedFlag,
     act: Act,
+    epoch: u32,
 }
 
 impl ReadAudit {
@@ -93,7 +94,9 @@ impl ReadAudit {
         results: impl Into<Option<usize>>,
     ) -> Result<(), ApiError> {
         let results = results.into().map(|count| count as u64);
-        let act = Act { asked: params, height: height.into(), results, ..self.act };
+        let height = height.into();
+        let epoch = Some(self.epoch).filter(|epoch| *epoch > 0 && height.is_some());
+        let act = Act { asked: params, height, epoch, results, ..self.act };
         self.trail.record(act)?;
         self.audited.0.store(true, Ordering::Relaxed);
         Ok(())
@@ -112,6 +115,7 @@ impl FromRequestParts<AppState> for ReadAudit {
         Ok(ReadAudit {
             trail: state.trail.clone(),
             audited,
+            epoch: state.node.epoch(),
             act: new_action(parts, &caller, Kind::Read),
         })
     }
@@ -168,6 +172,7 @@ pub(crate) fn new_anonymous_action(parts: &Parts, kind: Kind) -> Act {
         route: format!("{} {path}", parts.method),
         asked: json!({}),
         height: None,
+        epoch: None,
         results: None,
     }
 }

@@ -15,6 +15,10 @@ pub(crate) struct EventData {
     height: u64,
     /// Index among the events of the block.
     index: u32,
+    /// Number of recoveries before the block. Epochs can use the same heights, so store the epoch
+    /// with each position. Absent for a received record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    epoch: Option<u32>,
     /// Ledger time of the block, Unix time in milliseconds.
     time_ms: u64,
     /// Id of the transaction that emitted the event.
@@ -70,6 +74,7 @@ impl From<EventView> for EventData {
         EventData {
             height: view.cursor.height,
             index: view.cursor.index,
+            epoch: view.epoch,
             time_ms: view.time_ms,
             transaction: view.transaction.to_string(),
             member: view.member,

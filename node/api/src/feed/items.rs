@@ -40,6 +40,10 @@ pub(crate) struct FeedPage {
     pub(super) incomplete: Vec<String>,
     /// Genesis hash of the channel.
     pub(super) channel: String,
+    /// Number of recoveries so far. After a recovery, an item can differ although its counts and
+    /// heights are the same.
+    #[schema(required = false)]
+    pub(crate) epoch: u32,
     #[serde(flatten)]
     pub(crate) as_of: AsOf,
 }

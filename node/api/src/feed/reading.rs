@@ -231,6 +231,7 @@ impl StateFeed {
                     more: page.has_more,
                     incomplete: awaited.into_iter().collect(),
                     channel,
+                    epoch: newest_seen.epoch,
                     as_of,
                 });
             }

@@ -38,7 +38,10 @@ use crate::{
             EVENT_BUFFER, EVENT_PAGE_SIZE, KEEP_ALIVE, SLOW_CLIENT_TIMEOUT, STREAM_CHECK_INTERVAL,
         },
     },
-    routes::topics::Topics,
+    routes::{
+        event_epochs::{EPOCH, passed_cut, refusal},
+        topics::Topics,
+    },
     state::AppState,
 };
 
@@ -84,11 +87,16 @@ pub(crate) struct ClosedData {
 /// is `cut-off` when an outage begins, and again after every 15 seconds of the outage: events may
 /// then be missing. A node that was restored from a snapshot responds with `history-not-held` for
 /// older events, until it has fetched them.
+///
+/// The response's header `Precinto-Epoch` has the number of recoveries so far. Send it back with a
+/// position. If a recovery has discarded that position, the error is `ledger-cut`, and its header
+/// `Precinto-Resume` has the first position whose events you must undo and read again.
 #[utoipa::path(
     get, path = "/v1/events", operation_id = "follow_events", tag = "events",
     params(
         EventsParams,
         ("Last-Event-ID" = Option<String>, Header, description = "Id of the last event received"),
+        ("Precinto-Epoch" = Option<u32>, Header, description = "The epoch of `from` or `Last-Event-ID`"),
     ),
     responses((status = 200, description = "A stream of events", content_type = "text/event-stream", body = EventData)),
 )]
@@ -112,7 +120,15 @@ pub(crate) async fn follow(
         true => EventSource::Received(state.records.clone()),
         false => EventSource::Ledger(state.node.clone()),
     };
-    let cursor = start_position(&source, &params, &headers)?;
+    let position = start_position(&source, &params, &headers)?;
+    let has_position = params.from.is_some() || position.1.is_some();
+    if has_position
+        && !params.received
+        && let Some(cut) = passed_cut(&*state.node, &headers, position).await?
+    {
+        return Ok(refusal(cut));
+    }
+    let cursor = position.0;
     // Fail with an HTTP error if the node lacks these events. If the stream opened and then ended
     // with a `closed` message, the client would only reconnect at the same position.
     source.events(cursor, 1).await?;
@@ -147,25 +163,25 @@ pub(crate) async fn follow(
         .chain(ReceiverStream::new(buffer).map(event_message))
         .chain(closed_data.map(|data| closed_message(&data)));
     let keep_alive = KeepAlive::new().interval(KEEP_ALIVE);
-    Ok(Sse::new(messages.map(Ok::<_, Infallible>)).keep_alive(keep_alive).into_response())
+    let stream = Sse::new(messages.map(Ok::<_, Infallible>)).keep_alive(keep_alive);
+    Ok(([(EPOCH, state.node.epoch().to_string())], stream).into_response())
 }
 
-/// Returns the position at which a stream starts.
+/// Returns the position at which a stream starts, and the `Last-Event-ID` that precedes it.
 fn start_position(
     source: &EventSource,
     params: &EventsParams,
     headers: &HeaderMap,
-) -> Result<Cursor, ApiError> {
+) -> Result<(Cursor, Option<Cursor>), ApiError> {
     if let Some(last_event_id) = headers.get(LAST_EVENT_ID) {
         let last_event_id: Result<Cursor, _> = last_event_id.to_str().unwrap_or_default().parse();
         return last_event_id
-            .map(Cursor::next)
+            .map(|last| (last.next(), Some(last)))
             .map_err(|error| ApiError::parameter("Last-Event-ID", error));
     }
-    match &params.from {
-        Some(from) => from.parse().map_err(|error| ApiError::parameter("from", error)),
-        None => Ok(source.end_cursor()),
-    }
+    let from = params.from.as_deref().map(str::parse).transpose();
+    let from = from.map_err(|error| ApiError::parameter("from", error))?;
+    Ok((from.unwrap_or_else(|| source.end_cursor()), None))
 }
 
 fn event_message(view: EventView) -> sse::Event {
@@ -303,6 +319,7 @@ mod tests {
     async fn a_slow_client_is_distinguished_from_a_disconnected_one() {
         let view = EventView {
             cursor: Cursor { height: 1, index: 0 },
+            epoch: Some(0),
             time_ms: 1,
             transaction: TransactionId(Hash::ZERO),
             member: "uy-dna".into(),

@@ -8,6 +8,7 @@
 //!   for the siblings.
 //! * `account_routes` are all others that need a token.
 
+mod acknowledging;
 mod aeo;
 mod agreements;
 mod analytics;
@@ -21,6 +22,7 @@ mod description;
 mod differences;
 mod documents;
 mod downloads;
+mod event_epochs;
 mod events;
 mod evidence;
 mod exchange;
@@ -313,6 +315,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(network::nodes))
         .routes(routes!(network::status))
         .routes(routes!(problems::list))
+        .routes(routes!(acknowledging::acknowledge))
         .routes(routes!(governance::overview::show))
         .routes(routes!(governance::overview::configuration))
         .routes(routes!(governance::proposals::list, governance::proposals::propose))

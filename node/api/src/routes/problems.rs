@@ -58,8 +58,12 @@ impl NodeProblem {
         kind: Code,
         channel: Option<&str>,
         detail: String,
-        commands: Vec<String>,
+        mut commands: Vec<String>,
     ) -> NodeProblem {
+        if kind.needs_acknowledgement() {
+            let option = channel.map(|name| format!(" --channel {name}")).unwrap_or_default();
+            commands.push(format!("precinto{option} node acknowledge {}", kind.kind().name));
+        }
         NodeProblem {
             kind,
             code: kind.kind().name,
@@ -157,6 +161,9 @@ pub(super) fn detect_without_ledger(channel: &Shared) -> BTreeMap<Code, String> 
     );
     if let Some(detail) = channel.webhooks.problem() {
         add(Code::Webhook, true, detail);
+    }
+    if let Some(detail) = channel.webhooks.cut_problem() {
+        add(Code::WebhookCut, true, detail);
     }
     let differences = channel.siblings.differences();
     add(Code::MemberDiffers, !differences.is_empty(), differences.join("; "));

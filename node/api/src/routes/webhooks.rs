@@ -134,7 +134,8 @@ pub(crate) struct WebhookAnswer {
 /// Creates a webhook.
 ///
 /// The node posts events as JSON: `{"channel", "events": [...]}`. Each event has the same format as
-/// in the `/v1/events` stream, plus its `id`. Events are delivered in order and at least once, and
+/// in the `/v1/events` stream, plus its `id`. After a recovery, a delivery has `cut` instead.
+/// Events are delivered in order and at least once, and
 /// are signed according to the Standard Webhooks specification. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/webhooks", operation_id = "add_webhook", tag = "events", request_body = WebhookForm,
@@ -270,7 +271,7 @@ pub(crate) async fn rotate(
 }
 
 /// Runs `work` on a blocking thread, so that its file writes do not delay other requests.
-async fn run_blocking<T: Send + 'static>(
+pub(super) async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
 ) -> Result<T, ApiError> {
     tokio::task::spawn_blocking(work)

@@ -11,7 +11,7 @@ use precinto_member::{
     audit::Trail,
     clock::now_ms,
     store::Siblings,
-    webhooks::{Store, Webhook, signature},
+    webhooks::{Pass, Store, Webhook, signature},
 };
 use precinto_ports::{Cursor, EventView, NodeError, codes};
 use precinto_protocol::hash::Hash;
@@ -88,7 +88,7 @@ impl Progress {
 }
 
 /// The JSON body of a delivery.
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 struct Body {
     /// Genesis hash of the channel.
     channel: String,
@@ -97,6 +97,18 @@ struct Body {
     /// Sent instead of events: the range of events that the node cannot deliver.
     #[serde(skip_serializing_if = "Option::is_none")]
     missed: Option<MissedRange>,
+    /// Sent instead of events: the cut of a recovery.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cut: Option<CutNotice>,
+}
+
+/// The notice that a recovery has discarded events, whose ids the node now uses again.
+#[derive(Serialize)]
+struct CutNotice {
+    /// The present epoch.
+    epoch: u32,
+    /// The first position whose events from earlier epochs are void.
+    from: String,
 }
 
 /// A range of event ids that the node lacks, because it started from a snapshot of a later height.
@@ -156,20 +168,30 @@ impl Delivery {
 
     async fn deliver_events(&mut self) -> Result<(), Gone> {
         let mut heights = self.source.watch_height();
+        let mut store_changes = self.store.member_store.subscribe();
         loop {
             // Mark the height as seen before reading, so that a block applied during the read wakes
             // this task again.
             heights.mark_unchanged();
-            // Skip the events that a sibling has delivered while this node was cut off.
-            if let Some(stored) = self.store.get(&self.webhook.id) {
-                self.webhook.cursor = self.webhook.cursor.max(stored.cursor);
+            store_changes.mark_unchanged();
+            // Skip the events that a sibling has delivered while this node was cut off, or start
+            // the pass that an admin has requested.
+            if let Some(stored) = self.store.get(&self.webhook.id)
+                && stored.progress() > self.webhook.progress()
+            {
+                self.webhook = stored;
             }
+            self.report_cut().await?;
             match self.source.events(self.webhook.cursor, EVENT_PAGE_SIZE).await {
                 Ok(page) => {
                     let caught_up = page.len() < EVENT_PAGE_SIZE;
                     self.deliver_all(page).await?;
-                    if caught_up && heights.changed().await.is_err() {
-                        return Ok(());
+                    // Only a doubtful pass waits for an acknowledgement.
+                    let is_doubtful = self.webhook.pass.doubtful_from.is_some();
+                    tokio::select! {
+                        () = async {}, if !caught_up => {}
+                        changed = heights.changed() => if changed.is_err() { return Ok(()) },
+                        _ = store_changes.changed(), if is_doubtful => {}
                     }
                 }
                 Err(error) if error.code == codes::HISTORY_NOT_HELD => {
@@ -214,6 +236,15 @@ impl Delivery {
         sleep(LONGEST_PAUSE).await;
     }
 
+    /// Tells the receiver about a cut, if the webhook has just begun a new pass.
+    async fn report_cut(&mut self) -> Result<(), Gone> {
+        let Some(from) = self.webhook.unreported_cut.take() else { return Ok(()) };
+        let cut = Some(CutNotice { epoch: self.webhook.pass.epoch, from: from.to_string() });
+        self.deliver(&format!("cut-{from}"), Body { cut, ..Body::default() }).await?;
+        self.advance(self.webhook.cursor).await;
+        Ok(())
+    }
+
     /// Reports the events before `first_available`, which the node does not have, and skips them.
     async fn report_missed(&mut self, first_available: Cursor) -> Result<(), Gone> {
         let from = self.webhook.cursor.to_string();
@@ -221,7 +252,8 @@ impl Delivery {
         // This report must not use an event's id as its delivery id. Another node might still
         // deliver the missed events under that id, and the receiver would then drop them as a
         // duplicate.
-        self.deliver(&format!("missed-{from}-{to}"), vec![], Some(MissedRange { from, to }))
+        let id = format!("missed-{from}-{to}");
+        self.deliver(&id, Body { missed: Some(MissedRange { from, to }), ..Body::default() })
             .await?;
         self.advance(first_available).await;
         Ok(())
@@ -254,7 +286,7 @@ impl Delivery {
                 self.save().await;
             }
             let events = batch.iter().cloned().map(BodyEvent::from).collect();
-            self.deliver(&first.cursor.to_string(), events, None).await?;
+            self.deliver(&first.cursor.to_string(), Body { events, ..Body::default() }).await?;
             self.advance(last.next()).await;
             unsent_events = &unsent_events[count..];
         }
@@ -286,18 +318,19 @@ impl Delivery {
         topics.is_empty() || topics.iter().any(|topic| matches_topic(view, topic))
     }
 
-    async fn deliver(
-        &self,
-        id: &str,
-        events: Vec<BodyEvent>,
-        missed: Option<MissedRange>,
-    ) -> Result<(), Gone> {
-        let body = Body { channel: self.channel.to_hex(), events, missed };
+    async fn deliver(&self, id: &str, body: Body) -> Result<(), Gone> {
+        let body = Body { channel: self.channel.to_hex(), ..body };
+        // Each pass uses the same positions again.
+        let id = match self.webhook.pass {
+            Pass { epoch: 0, .. } => id.to_owned(),
+            Pass { epoch, is_repetition: false, .. } => format!("{id}-epoch{epoch}"),
+            Pass { epoch, .. } => format!("{id}-epoch{epoch}-again"),
+        };
         // Another node might have used this id for a batch with fewer events, and the receiver
         // would then drop this batch as a duplicate. So every node except the webhook's creator
         // appends its node id.
         let id = match self.store.node {
-            node if node == self.webhook.creator => id.to_owned(),
+            node if node == self.webhook.creator => id,
             node => format!("{id}-node{node}"),
         };
         self.send(

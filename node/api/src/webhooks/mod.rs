@@ -11,6 +11,8 @@
 //! ledger, and are sent when the receiver responds again. Events that this node lacks because it
 //! started from a snapshot are reported as `missed`.
 //!
+//! After a recovery, a delivery reports the `cut`, and the webhook continues from there.
+//!
 //! All nodes of the member know a webhook, and one of them delivers it ([`tasks`]).
 
 mod delivery;
@@ -24,7 +26,7 @@ use precinto_member::{
     audit::Trail,
     clock::now_ms,
     store::Siblings,
-    webhooks::{FeedOptions, Webhook, signature},
+    webhooks::{FeedOptions, Pass, Webhook, signature},
 };
 use precinto_ports::{Cursor, NodePort, RecordsPort, codes};
 use precinto_protocol::identity::NodeId;
@@ -62,12 +64,21 @@ impl WebhookView {
         let is_failing =
             state.receiver_failing_since.is_some_and(|it| now >= it + FAILURE_GRACE_PERIOD);
         let cause = state.problem.as_ref().filter(|_| is_failing || sender.is_none())?;
-        // Show only the URL's origin: every account can read the problems, and the rest of the URL
-        // might contain a secret.
-        let receiver =
-            reqwest::Url::parse(&webhook.url).map(|it| it.origin().ascii_serialization());
-        Some(format!("webhook {} to {}: {cause}", webhook.id, receiver.unwrap_or_default()))
+        Some(format!("{}: {cause}", title(webhook)))
     }
+}
+
+/// Names a webhook in a problem. Shows only the URL's origin: every account can read the problems,
+/// and the rest of the URL might contain a secret.
+fn title(webhook: &Webhook) -> String {
+    let receiver = reqwest::Url::parse(&webhook.url).map(|it| it.origin().ascii_serialization());
+    format!("webhook {} to {}", webhook.id, receiver.unwrap_or_default())
+}
+
+/// Describes the doubt that a recovery has cast on a webhook's receiver.
+fn describe_cut(webhook: &Webhook) -> Option<String> {
+    let from = webhook.pass.doubtful_from?;
+    Some(format!("its receiver may hold discarded events from {from} on, and ignore the new ones"))
 }
 
 impl Webhooks {
@@ -100,6 +111,7 @@ impl Webhooks {
         (topics, received, feed): (Vec<String>, bool, Option<FeedOptions>),
         from: Option<Cursor>,
     ) -> Result<Webhook, ApiError> {
+        let store = self.0.store();
         let webhook = Webhook {
             id,
             url: url.into(),
@@ -112,8 +124,10 @@ impl Webhooks {
             cursor: from.unwrap_or_else(|| self.0.event_source(received).end_cursor()),
             sending_until: None,
             gone_ms: None,
-            creator: self.0.store.node,
-            owner: self.0.store.node,
+            creator: store.node,
+            owner: store.node,
+            pass: Pass { epoch: store.epochs.current, ..Pass::default() },
+            unreported_cut: None,
         };
         if !self.0.add(&webhook, MAX_WEBHOOKS)? {
             let detail = format!("this member already has the maximum of {MAX_WEBHOOKS} webhooks");
@@ -124,7 +138,7 @@ impl Webhooks {
 
     /// Removes a webhook, and aborts a delivery in progress.
     pub(crate) fn remove(&self, id: &str) -> Result<(), ApiError> {
-        let existed = self.0.store.remove(id)?;
+        let existed = self.0.store().remove(id)?;
         self.0.reconcile();
         if existed { Ok(()) } else { Err(unknown_webhook(id)) }
     }
@@ -133,7 +147,7 @@ impl Webhooks {
     /// old secret.
     pub(crate) fn rotate_secret(&self, id: &str, until_ms: u64) -> Result<String, ApiError> {
         let secret = signature::new_secret();
-        let exists = self.0.store.rotate_secret(id, &secret, until_ms)?;
+        let exists = self.0.store().rotate_secret(id, &secret, until_ms)?;
         if exists { Ok(secret) } else { Err(unknown_webhook(id)) }
     }
 
@@ -154,9 +168,10 @@ impl Webhooks {
                     ),
                 });
             }
+            state.problem = state.problem.or_else(|| describe_cut(&webhook));
             WebhookView { webhook, state, sender }
         };
-        self.0.store.all().into_iter().map(view).collect()
+        self.0.store().all().into_iter().map(view).collect()
     }
 
     /// Describes the webhooks that are disabled, or whose receiver has failed for some minutes.
@@ -164,6 +179,18 @@ impl Webhooks {
         let problems =
             Vec::from_iter(self.all().iter().filter_map(|it| it.problem(Instant::now())));
         (!problems.is_empty()).then(|| problems.join(". "))
+    }
+
+    /// Describes the webhooks whose receivers may ignore the events after a recovery.
+    pub(crate) fn cut_problem(&self) -> Option<String> {
+        let describe = |it: &Webhook| Some(format!("{}: {}", title(it), describe_cut(it)?));
+        let problems = Vec::from_iter(self.0.store().all().iter().filter_map(describe));
+        (!problems.is_empty()).then(|| problems.join(". "))
+    }
+
+    /// Makes those webhooks deliver again from the cut.
+    pub(crate) fn acknowledge_cut(&self) -> Result<(), ApiError> {
+        Ok(self.0.store().acknowledge_cut()?)
     }
 }
 

@@ -86,6 +86,7 @@ impl Delivery {
                 route: "GET /v1/feed".into(),
                 asked: json!({ "types": types.join(","), "purpose": purpose }),
                 height: Some(page.as_of.height),
+                epoch: Some(page.epoch).filter(|it| *it > 0),
                 results: Some(page.items.len() as u64),
             })?;
         }

@@ -23,7 +23,6 @@ use crate::{event_source::EventSource, feed::StateFeed, http::outbound::Outbound
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct Tasks {
-    pub(super) store: Store,
     siblings: Siblings,
     node: Arc<dyn NodePort>,
     records: Arc<dyn RecordsPort>,
@@ -52,9 +51,7 @@ impl Tasks {
         records: Arc<dyn RecordsPort>,
         client: Outbound,
     ) -> Tasks {
-        let store = Store { member_store: siblings.store.clone(), node: siblings.node };
         Tasks {
-            store,
             siblings,
             node,
             records,
@@ -62,6 +59,12 @@ impl Tasks {
             running: Mutex::default(),
             feed_and_trail: OnceLock::new(),
         }
+    }
+
+    /// Returns this node's access to the stored webhooks.
+    pub(super) fn store(&self) -> Store {
+        let member_store = self.siblings.store.clone();
+        Store { member_store, node: self.siblings.node, epochs: self.node.epochs() }
     }
 
     /// Keeps the tasks in step with the stored webhooks, until this value is dropped.
@@ -89,7 +92,7 @@ impl Tasks {
         let acting_node = self.siblings.acting_node(webhook.owner);
         let is_orphaned_feed = webhook.feed.is_some() && self.siblings.is_retired(webhook.owner);
         let allowed_node = match is_orphaned_feed {
-            true => self.siblings.active().into_iter().fold(self.store.node, NodeId::min),
+            true => self.siblings.active().into_iter().fold(self.siblings.node, NodeId::min),
             false if webhook.has_ledger_events() => acting_node,
             false => webhook.owner,
         };
@@ -101,7 +104,7 @@ impl Tasks {
         // Take the lock before the webhook is stored. Otherwise `reconcile` could start the task
         // first, and would treat the new webhook like one whose delivery was interrupted.
         let mut running = self.running.lock();
-        let is_added = self.store.add(webhook, max)?;
+        let is_added = self.store().add(webhook, max)?;
         if is_added {
             running.insert(webhook.id.clone(), self.spawn(webhook));
         }
@@ -112,12 +115,14 @@ impl Tasks {
     pub(super) fn reconcile(&self) {
         // Deliver nothing while this node is starting. While the node was stopped, a sibling might
         // have removed a webhook or delivered more of its events.
-        if self.siblings.is_starting() {
+        // A stored position also needs the cut of its epoch.
+        let store = self.store();
+        if self.siblings.is_starting() || !store.epochs.is_complete() {
             return;
         }
         let mut running = self.running.lock();
-        let mut webhooks = self.store.all();
-        webhooks.retain(|webhook| self.sender_of(webhook) == Some(self.store.node));
+        let mut webhooks = store.all();
+        webhooks.retain(|webhook| self.sender_of(webhook) == Some(store.node));
         running.retain(|id, _| webhooks.iter().any(|webhook| webhook.id == *id));
         for mut webhook in webhooks {
             // An interrupted delivery must be repeated with the same events. If no end position is
@@ -138,7 +143,7 @@ impl Tasks {
             webhook,
             (self.node.channel(), self.event_source(webhook.received)),
             self.client.clone(),
-            self.store.clone(),
+            self.store(),
             self.siblings.clone(),
             progress.clone(),
         );

@@ -296,6 +296,22 @@ async fn events_are_followed_across_a_restart_of_the_node() {
 }
 
 #[tokio::test]
+async fn a_stream_ends_if_a_recovery_has_discarded_its_position() {
+    let api = api();
+    api.node.recover(100);
+    api.node.emit(121, 0, "aeo.certified");
+    let server = Server::start(&api, "127.0.0.1:0").await;
+    for (from, expected) in [("110-0@0", Err("ledger-cut")), ("110-0@1", Ok(121))] {
+        let filter = EventFilter { from: Some(from.into()), ..EventFilter::default() };
+        let mut events = server.client(AUDITOR).events(filter);
+        let next = timeout(STEP_TIMEOUT, events.next()).await.unwrap().unwrap();
+        assert_eq!(next.as_ref().map(|it| it.height).map_err(|it| it.code().unwrap()), expected);
+    }
+    api.node.stop();
+    server.stop().await;
+}
+
+#[tokio::test]
 async fn a_refused_event_stream_ends_with_the_reason() {
     let api = api();
     let server = Server::start(&api, "127.0.0.1:0").await;

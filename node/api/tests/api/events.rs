@@ -178,3 +178,42 @@ async fn a_bad_cursor_is_a_problem() {
     let answer = api.send(request.body(Body::empty()).unwrap()).await;
     assert!(answer.problem(400, "invalid-parameter").contains("Last-Event-ID"));
 }
+
+#[tokio::test]
+async fn a_position_that_a_recovery_has_discarded_is_refused_with_the_cut() {
+    let api = api();
+    api.node.answer("nodes", &());
+    api.node.emit(110, 0, "aeo.certified");
+    api.node.recover(115);
+    api.node.emit(118, 0, "aeo.suspended");
+    api.node.emit(120, 0, "aeo.suspended");
+    for (last_event, epoch, status) in [
+        ("110-0", Some("0"), 200),
+        ("115-4294967295", Some("0"), 200),
+        ("116-0", Some("0"), 409),
+        ("118-0", Some("0"), 409),
+        ("118-0", Some("1"), 200),
+        ("118-0", Some("2"), 503),
+        ("118-0", Some("x"), 400),
+        // A released client sends no epoch. Its position is beyond the end, or is no event.
+        ("130-4294967295", None, 409),
+        ("117-0", None, 409),
+        ("118-0", None, 200),
+        ("112-0", None, 200),
+    ] {
+        let mut request =
+            request(Method::GET, "/v1/events", AUDITOR).header("last-event-id", last_event);
+        if let Some(epoch) = epoch {
+            request = request.header("precinto-epoch", epoch);
+        }
+        let response = api.router.clone().oneshot(request.body(Body::empty()).unwrap()).await;
+        let response = response.unwrap();
+        assert_eq!(response.status(), status, "{last_event} in {epoch:?}");
+        let header = |name| response.headers().get(name).map(|it| it.to_str().unwrap());
+        assert_eq!(header("precinto-resume"), (status == 409).then_some("116-0"));
+        assert_eq!(header("precinto-epoch"), (status == 200).then_some("1"));
+    }
+    let mut stream = Stream::open(&api, "?from=116-0", None).await;
+    stream.next().await;
+    assert_eq!(stream.next_data().await.unwrap()["epoch"], 1);
+}

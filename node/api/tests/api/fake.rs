@@ -1,6 +1,7 @@
 //! A fake node that records its requests, and returns the results that a test has set.
 //! The tests of `node/member` use it too, with `executing` and `fake_records`.
 
+mod blocks;
 mod calls;
 pub(crate) mod proofs;
 
@@ -24,8 +25,6 @@ use precinto_protocol::{
     genesis::Genesis,
     hash::Hash,
     identity::MemberId,
-    keys::SigningKey,
-    leaf::{BlockLeaf, LEAF_VERSION, LeafKind},
     outcome::{Event, Outcome, Status},
     registry::{ContractEntry, Member, MethodPolicy, Node, NodeRole},
     statement::OnBehalf,
@@ -84,6 +83,7 @@ pub(crate) struct Seen {
     pub(crate) revision: Option<Result<u32, NodeError>>,
     /// The error with which the node refuses every call.
     pub(crate) call_error: Option<NodeError>,
+    pub(crate) epochs: precinto_ports::Epochs,
     events: Vec<EventView>,
 }
 
@@ -143,8 +143,10 @@ impl FakeNode {
 
     /// Like `emit`, with a payload.
     pub(crate) fn emit_payload(&self, cursor: Cursor, topic: &str, payload: Vec<u8>) {
+        let epoch = Some(self.epoch());
         self.seen().events.push(EventView {
             cursor,
+            epoch,
             time_ms: TIME_MS,
             transaction: TransactionId(Hash([1; 32])),
             member: "uy-dna".into(),
@@ -163,31 +165,6 @@ impl FakeNode {
     fn view(&self, id: TransactionId) -> TransactionView {
         let unknown = TransactionView::unfinished(id, Status::Unknown);
         self.seen().views.get(&id).cloned().unwrap_or(unknown)
-    }
-
-    fn summary(height: u64) -> BlockSummary {
-        BlockSummary {
-            leaf: BlockLeaf {
-                version: LEAF_VERSION,
-                kind: LeafKind::Block,
-                channel: CHANNEL,
-                epoch: 0,
-                height,
-                previous: Hash([1; 32]),
-                content: Hash([2; 32]),
-                time_ms: TIME_MS,
-                term: 3,
-                leader_signature: Hash([3; 32]),
-                state_root: Hash([4; 32]),
-                committed: 1,
-                rejected: 1,
-                signer_set_version: 1,
-                signer_set: Hash([5; 32]),
-                protocol_version: 1,
-            },
-            raft_index: height + 5,
-            leader: SigningKey::from_seed(&[5; 32]).key_id(),
-        }
     }
 }
 
@@ -212,6 +189,20 @@ fn ready<T: Send + 'static>(value: T) -> BoxFuture<'static, T> {
 impl NodePort for FakeNode {
     fn channel(&self) -> Hash {
         CHANNEL
+    }
+
+    fn epoch(&self) -> u32 {
+        self.seen().epochs.current
+    }
+
+    fn epochs(&self) -> precinto_ports::Epochs {
+        self.seen().epochs.clone()
+    }
+
+    fn acknowledge_lost_transactions(&self) -> PortFuture<'_, ()> {
+        let code = precinto_ports::problems::Code::LostTransactions;
+        self.health.lock().unwrap().problems.remove(&code);
+        ready(Ok(()))
     }
 
     fn member(&self) -> MemberId {

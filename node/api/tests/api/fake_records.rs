@@ -483,6 +483,7 @@ impl RecordsPort for FakeRecords {
         let kept = self.kept.lock().unwrap();
         let event = |(height, (_, kept)): (u64, &(Record, StoredRecord))| EventView {
             cursor: Cursor { height, index: 0 },
+            epoch: None,
             time_ms: TIME_MS,
             transaction: TRANSACTION,
             member: kept.version.member.clone(),

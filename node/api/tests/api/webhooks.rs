@@ -436,3 +436,45 @@ async fn a_sibling_continues_an_old_webhook_from_the_last_exchanged_cursor() {
     let problems = second.get("/v1/problems").await.json().to_string();
     assert!(problems.contains("only node 1 can deliver"), "arrivals do not move: {problems}");
 }
+
+#[tokio::test]
+async fn after_a_recovery_the_new_events_arrive_and_an_acknowledgement_repeats_them() {
+    let receiver = Receiver::default();
+    let url = format!("http://{}/hook", receiver.start().await);
+    let api = api();
+    add(&api, json!({ "url": url, "from": "130" })).await;
+    api.node.recover(HEIGHT);
+    let api = restart(api);
+    api.node.emit(HEIGHT + 1, 0, "aeo.suspended");
+    receiver.until(2).await;
+    let problem = async || {
+        let problems = api.get("/v1/problems").await.json()["problems"].take();
+        problems.as_array().unwrap().iter().find(|it| it["code"] == "webhook-cut").cloned()
+    };
+    let listed = problem().await.unwrap();
+    assert!(listed["detail"].as_str().unwrap().contains("from 121-0 on"), "{listed}");
+    assert_eq!(listed["commands"], json!(["precinto node acknowledge webhook-cut"]));
+
+    let acknowledge = async |code: &str| {
+        api.post_as(ADMIN, &format!("/v1/problems/{code}/acknowledge"), json!({})).await
+    };
+    acknowledge("disk-full").await.problem(400, "invalid-parameter");
+    acknowledge("lost-transactions").await.problem(404, "unknown-problem");
+    assert_eq!(acknowledge("webhook-cut").await.status, StatusCode::NO_CONTENT);
+    assert_eq!(problem().await, None);
+    receiver.until(4).await;
+    let describe = |(headers, body): &Delivery| {
+        let body: Value = serde_json::from_slice(body).unwrap();
+        json!([headers["webhook-id"].to_str().unwrap(), body["cut"], body["events"][0]["epoch"]])
+    };
+    let cut = json!({ "epoch": 1, "from": "121-0" });
+    assert_eq!(
+        Value::from_iter(receiver.seen.lock().unwrap().iter().map(describe)),
+        json!([
+            ["cut-121-0-epoch1", cut, null],
+            ["121-0-epoch1", null, 1],
+            ["cut-121-0-epoch1-again", cut, null],
+            ["121-0-epoch1-again", null, 1],
+        ])
+    );
+}

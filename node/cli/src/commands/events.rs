@@ -17,8 +17,9 @@ use crate::{
 pub enum EventsCommand {
     /// Print events as they are committed, until Ctrl-C
     Follow {
-        /// First event to print: a height or HEIGHT-INDEX, or 0 for all events; default: only new
-        /// events
+        /// First event to print: a height, HEIGHT-INDEX or HEIGHT-INDEX@EPOCH, or 0 for all events.
+        /// With the epoch, the command fails if a recovery has discarded that position; default:
+        /// only new events
         #[arg(long)]
         from: Option<String>,
         /// Only events of this contract
@@ -51,7 +52,10 @@ pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow:
             None => return Ok(()),
             // One event per line, so that a shell loop can read the output.
             Some(_) if json => output::json_line(&response),
-            Some(event) => output::line(format_args!("{}", describe(event))),
+            Some(event) => {
+                let epoch = response.json["epoch"].as_u64().unwrap_or(0);
+                output::line(format_args!("{}", describe(event, epoch)));
+            }
         }
     }
     Ok(())
@@ -75,8 +79,9 @@ async fn ensure_contract_exists(client: &Client, contract: &str) -> anyhow::Resu
     Err(Failure::usage("unknown-contract", message, suggest::hint(contract, &known)).into())
 }
 
-fn describe(event: &Event) -> String {
-    let position = format!("{}-{}", event.height, event.index);
+fn describe(event: &Event, epoch: u64) -> String {
+    let suffix = if epoch > 0 { format!("@{epoch}") } else { String::new() };
+    let position = format!("{}-{}{suffix}", event.height, event.index);
     let time = output::time(event.time_ms);
     let topic = output::plain(&event.topic);
     let member = &event.member;
@@ -122,7 +127,7 @@ mod tests {
             "height": 7, "index": 0, "time_ms": 0, "transaction": "00".repeat(32),
             "member": "uy-dna", "contract": "seals", "topic": "seals.broken", "payload": "821141ff",
         });
-        let line = describe(&serde_json::from_str(&json.to_string()).unwrap());
+        let line = describe(&serde_json::from_str(&json.to_string()).unwrap(), 0);
         assert!(line.ends_with(r#"uy-dna [17,{"$bytes":"ff"}]"#), "{line}");
     }
 }

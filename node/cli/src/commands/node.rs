@@ -14,7 +14,7 @@ use precinto_admin::{
     member_key::MemberKey,
     setup::{directory::write_contacts, keys::check_addresses, protection},
 };
-use precinto_client::{Client, ClientError, Consistency, types::Status};
+use precinto_client::{Client, ClientError, Consistency, Request, types::Status};
 use precinto_protocol::{
     cbor,
     governance::{CONTRACT, MoveNode, PromoteNode, ReplaceNode},
@@ -65,6 +65,12 @@ pub enum NodeCommand {
     },
     /// Show the target node's role in the network, its log and its health
     Show,
+    /// Acknowledge a problem that `precinto status` lists after a recovery; needs the role admin
+    Acknowledge {
+        /// Code of the problem: lost-transactions, or webhook-cut, which makes the node deliver
+        /// again from the cut
+        code: String,
+    },
     /// Rotate the key that encrypts the target node's private records, while the node runs
     RotateKey,
     /// Encrypt all keys of a node and its channels with a key from outside the node, or change that
@@ -171,6 +177,14 @@ pub async fn run(
             Ok(tls_check?)
         }
         NodeCommand::Show => network::show_node(&Target::from_args(target)?, json).await,
+        NodeCommand::Acknowledge { code } => {
+            let client = Target::from_args(target)?.client()?;
+            let path = ["v1", "problems", &code, "acknowledge"];
+            client.call::<_, ()>(Request::Post(&json!({})), &path, &()).await?;
+            let text = format_args!("Acknowledged the problem {code}");
+            output::result(json, &json!({ "acknowledged": code }), text);
+            Ok(())
+        }
         NodeCommand::RotateKey => {
             Target::from_args(target)?.client()?.rotate_vault_key().await?;
             output::result(

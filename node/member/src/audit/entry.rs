@@ -62,6 +62,9 @@ pub struct Act {
     /// Height of the state that was read.
     #[serde(default)]
     pub height: Option<u64>,
+    /// Number of recoveries before that state; absent before the first.
+    #[serde(default)]
+    pub epoch: Option<u32>,
     /// Number of records in the response; absent if the records are not counted.
     #[serde(default)]
     pub results: Option<u64>,
@@ -222,6 +225,7 @@ pub(super) mod tests {
             route: "GET /v1/x".into(),
             asked: json!({ "operator": "ab", "text": "a\"b,\"hash\":\"c" }),
             height: Some(7),
+            epoch: None,
             results: None,
         }
     }

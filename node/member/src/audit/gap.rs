@@ -85,6 +85,7 @@ impl Succession {
             route: ROUTE.into(),
             asked: serde_json::to_value(gap).expect("a gap serializes to JSON"),
             height: None,
+            epoch: None,
             results: None,
         })
     }

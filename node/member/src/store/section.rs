@@ -90,6 +90,11 @@ impl Section {
         entry.time_ms.cmp(&stored.time_ms).then_with(compare_values) == Ordering::Greater
     }
 
+    /// Returns the time of a key's last write, or 0 if the key has none.
+    pub(super) fn written_ms(&self, key: &str) -> u64 {
+        self.versions.get(&id_of(key)).map_or(0, |it| it.time_ms)
+    }
+
     /// Returns the key that an entry writes or deletes, if it is known.
     pub(super) fn key_of<'a>(&'a self, entry: &'a Entry) -> Option<&'a String> {
         let written_key = entry.content.as_ref().map(|(key, _)| key);

@@ -144,6 +144,7 @@ impl Siblings {
                 route: "replication".into(),
                 asked: json!({ "section": name, "changes": line }),
                 height: None,
+                epoch: None,
                 results: None,
             })?;
         }

@@ -8,4 +8,4 @@ mod webhook;
 
 pub(crate) use store::{SECTION, convert_old_file, describe_changes};
 pub use store::{Store, transfer_webhooks};
-pub use webhook::{FeedOptions, Webhook};
+pub use webhook::{FeedOptions, Pass, Webhook};

@@ -5,6 +5,7 @@
 //! | `<id>` | The webhook as it was created, without its secret |
 //! | `<id>/secrets` | The current secret and the previous one |
 //! | `<id>/owner` | The node that normally delivers, unless that is the creator |
+//! | `<id>/acknowledged/<epoch>` | Present if an admin has requested the epoch's events again |
 //! | `<id>/progress/<node>` | The progress of one node's deliveries |
 //!
 //! A webhook exists only while the key `<id>` does. Deliveries and rotations never write that key,
@@ -14,12 +15,12 @@
 //! position. A node's cursor therefore never moves back to a delivery id that the node has already
 //! used.
 
-use precinto_ports::Cursor;
+use precinto_ports::{Cursor, Epochs};
 use precinto_protocol::identity::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::webhook::{PreviousSecret, Webhook, cursor_text};
+use super::webhook::{Pass, PreviousSecret, Webhook, cursor_text};
 use crate::{
     clock::now_ms,
     store::{MemberStore, StoreError, Values, decode, with_prefix},
@@ -44,6 +45,12 @@ struct NodeProgress {
     sending_until: Option<Cursor>,
     /// The time at which the receiver returned 410 Gone, which disables the webhook.
     gone_ms: Option<u64>,
+    /// The epoch of the [`Pass`]. Releases up to 0.6 did not store it.
+    epoch: Option<u32>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_repetition: bool,
+    #[serde(default, with = "cursor_text::optional")]
+    doubtful_from: Option<Cursor>,
 }
 
 /// One node's access to the member's webhooks.
@@ -53,18 +60,20 @@ pub struct Store {
     pub member_store: MemberStore,
     /// The node whose progress is read and written.
     pub node: NodeId,
+    /// The channel's epochs. A position from an earlier epoch is read as at most that epoch's cut.
+    pub epochs: Epochs,
 }
 
 impl Store {
     /// Returns all webhooks, sorted by id.
     pub fn all(&self) -> Vec<Webhook> {
         let values = self.member_store.read(SECTION);
-        ids(&values).filter_map(|id| read(&values, id, self.node)).collect()
+        ids(&values).filter_map(|id| self.read(&values, id)).collect()
     }
 
     /// Returns the webhook with this id.
     pub fn get(&self, id: &str) -> Option<Webhook> {
-        read(&self.member_store.read(SECTION), id, self.node)
+        self.read(&self.member_store.read(SECTION), id)
     }
 
     /// Adds a webhook. Returns `false` if there are already `max` webhooks.
@@ -96,7 +105,7 @@ impl Store {
         until_ms: u64,
     ) -> Result<bool, StoreError> {
         self.member_store.change(SECTION, |values| {
-            let Some(Webhook { secret, .. }) = read(values, id, self.node) else {
+            let Some(Webhook { secret, .. }) = self.read(values, id) else {
                 return Ok(false);
             };
             let previous = (until_ms > now_ms()).then_some(PreviousSecret { secret, until_ms });
@@ -122,36 +131,86 @@ impl Store {
             Ok(())
         })
     }
+
+    /// Makes every webhook whose receiver may ignore the present pass start again at the cut.
+    pub fn acknowledge_cut(&self) -> Result<(), StoreError> {
+        self.member_store.change(SECTION, |values| {
+            let webhooks = ids(values).filter_map(|id| self.read(values, id));
+            let doubtful = webhooks.filter(|it| it.pass.doubtful_from.is_some());
+            let entries =
+                Vec::from_iter(doubtful.map(|it| (self.acknowledged(&it.id), json!(true))));
+            values.extend(entries);
+            Ok(())
+        })
+    }
+
+    fn acknowledged(&self, id: &str) -> String {
+        format!("{id}/acknowledged/{}", self.epochs.current)
+    }
+
+    /// Returns a webhook with the position from which this node would continue it.
+    fn read(&self, values: &Values, id: &str) -> Option<Webhook> {
+        let Secrets { secret, previous } = decode(values, &format!("{id}/secrets"))?;
+        let created: Webhook = decode(values, id)?;
+        let owner = decode(values, &format!("{id}/owner")).unwrap_or(created.creator);
+        let prefix = format!("{id}/progress/");
+        let by_node = with_prefix::<NodeProgress>(values, &prefix);
+        let gone_ms = by_node.values().find_map(|progress| progress.gone_ms);
+        let mut webhook = Webhook { secret, previous, gone_ms, owner, ..created };
+        let has_ledger_events = webhook.has_ledger_events();
+        let written_ms = self.member_store.write_times(SECTION);
+        let position = |(node, progress): (&String, &NodeProgress)| {
+            let &NodeProgress { cursor, epoch, is_repetition, doubtful_from, .. } = progress;
+            let at_writing = || self.epochs.at_time(written_ms(&format!("{prefix}{node}")));
+            let epoch = if has_ledger_events { epoch.unwrap_or_else(at_writing) } else { 0 };
+            (Pass { epoch, is_repetition, doubtful_from }, cursor)
+        };
+        // Only ledger events have the same positions at all nodes. For any other webhook, only the
+        // progress of its owner node counts.
+        let counted = by_node.iter().filter(|it| has_ledger_events || *it.0 == owner.to_string());
+        let counted = Vec::from_iter(counted);
+        let positions = counted.iter().copied().map(position);
+        if let Some(newest) = positions.max_by_key(|(it, at)| (it.epoch, it.is_repetition, *at)) {
+            (webhook.pass, webhook.cursor) = newest;
+        }
+        let own = counted.into_iter().find(|it| *it.0 == self.node.to_string());
+        let own = own.filter(|it| position(*it).0 == webhook.pass);
+        webhook.sending_until =
+            own.and_then(|it| it.1.sending_until).filter(|end| *end >= webhook.cursor);
+        if has_ledger_events {
+            self.follow_recoveries(&mut webhook, values.contains_key(&self.acknowledged(id)));
+        }
+        Some(webhook).filter(Webhook::has_valid_secrets)
+    }
+
+    /// Starts the pass that a recovery or an acknowledgement calls for.
+    fn follow_recoveries(&self, webhook: &mut Webhook, is_acknowledged: bool) {
+        let epoch = self.epochs.current;
+        if let Some(cut) = self.epochs.cut_of(webhook.pass.epoch) {
+            let from = cut.next_cursor();
+            // A lost node may have delivered more than its backup or a sibling knows.
+            let mut later_cuts = self.epochs.cuts.iter().skip(webhook.pass.epoch as usize);
+            let is_doubtful = webhook.cursor > from || later_cuts.any(|it| it.has_lost_own_node);
+            let doubtful_from = webhook.pass.doubtful_from.or(is_doubtful.then_some(from));
+            webhook.rewind(from, Pass { epoch, is_repetition: false, doubtful_from });
+        }
+        if let Some(from) = webhook.pass.doubtful_from.filter(|_| is_acknowledged) {
+            webhook.rewind(from, Pass { epoch, is_repetition: true, doubtful_from: None });
+        }
+    }
 }
 
 fn ids(values: &Values) -> impl Iterator<Item = &String> {
     values.keys().filter(|key| !key.contains('/'))
 }
 
-/// Returns a webhook with the position from which `node` would continue it.
-fn read(values: &Values, id: &str, node: NodeId) -> Option<Webhook> {
-    let Secrets { secret, previous } = decode(values, &format!("{id}/secrets"))?;
-    let created: Webhook = decode(values, id)?;
-    let owner = decode(values, &format!("{id}/owner")).unwrap_or(created.creator);
-    let mut by_node = with_prefix::<NodeProgress>(values, &format!("{id}/progress/"));
-    let gone_ms = by_node.values().find_map(|progress| progress.gone_ms);
-    // Only ledger events have the same positions at all nodes. For any other webhook, only the
-    // progress of its owner node counts.
-    if !created.has_ledger_events() {
-        by_node.retain(|other_node, _| *other_node == owner.to_string());
-    }
-    let cursor = by_node.values().map(|progress| progress.cursor).max().unwrap_or(created.cursor);
-    let own_progress = by_node.get(&node.to_string());
-    let sending_until = own_progress.and_then(|it| it.sending_until).filter(|end| *end >= cursor);
-    let webhook = Webhook { secret, previous, cursor, sending_until, gone_ms, owner, ..created };
-    Some(webhook).filter(Webhook::has_valid_secrets)
-}
-
 fn progress_entry(webhook: &Webhook, node: NodeId) -> (String, Value) {
-    let &Webhook { cursor, sending_until, gone_ms, .. } = webhook;
+    let &Webhook { cursor, sending_until, gone_ms, pass, .. } = webhook;
+    let Pass { epoch, is_repetition, doubtful_from } = pass;
+    let epoch = Some(epoch);
     (
         format!("{}/progress/{node}", webhook.id),
-        json!(NodeProgress { cursor, sending_until, gone_ms }),
+        json!(NodeProgress { cursor, sending_until, gone_ms, epoch, is_repetition, doubtful_from }),
     )
 }
 
@@ -172,7 +231,13 @@ pub(crate) fn convert_old_file(text: &str, node: NodeId) -> Result<Values, Strin
     if let Some(invalid) = webhooks.iter().find(|it| !it.has_valid_secrets()) {
         return Err(format!("webhook {} has an invalid secret", invalid.id));
     }
-    Ok(webhooks.into_iter().flat_map(|it| to_entries(&Webhook { creator: node, ..it })).collect())
+    let entries = webhooks.into_iter().flat_map(|it| to_entries(&Webhook { creator: node, ..it }));
+    let mut values = Values::from_iter(entries);
+    // The file has no epoch, so the time of this conversion decides it.
+    for fields in values.values_mut().filter_map(Value::as_object_mut) {
+        fields.remove("epoch");
+    }
+    Ok(values)
 }
 
 /// Hands the webhooks of `old_node` to `new_node`, which is being restored from the files of
@@ -185,13 +250,14 @@ pub fn transfer_webhooks(
     old_node: NodeId,
     new_node: NodeId,
 ) -> Result<(), StoreError> {
-    let webhooks = Store { member_store: store.clone(), node: old_node }.all();
+    let epochs = Epochs::default();
+    let webhooks = Store { member_store: store.clone(), node: old_node, epochs }.all();
     store.change(SECTION, |values| {
         for webhook in webhooks.iter().filter(|it| it.owner == old_node) {
-            values.extend([
-                (format!("{}/owner", webhook.id), new_node.into()),
-                progress_entry(webhook, new_node),
-            ]);
+            values.insert(format!("{}/owner", webhook.id), new_node.into());
+            // The progress with ledger events counts for all nodes, and keeps its epoch.
+            values
+                .extend((!webhook.has_ledger_events()).then(|| progress_entry(webhook, new_node)));
         }
         Ok(())
     })

@@ -1,6 +1,6 @@
 use std::{fs, os::unix::fs::PermissionsExt};
 
-use precinto_ports::Cursor;
+use precinto_ports::{Cursor, Cut, Epochs};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -13,7 +13,17 @@ const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 fn nodes() -> (TempDir, [Store; 3]) {
     let directory = tempfile::tempdir().unwrap();
     let store = MemberStore::open(directory.path(), None).unwrap();
-    (directory, [1, 2, 3].map(|node| Store { member_store: store.clone(), node }))
+    (directory, [1, 2, 3].map(|node| access(&store, node)))
+}
+
+fn access(store: &MemberStore, node: u64) -> Store {
+    Store { member_store: store.clone(), node, epochs: Epochs::default() }
+}
+
+/// Returns the access after a recovery that kept the blocks up to height 8.
+fn recovered(store: &Store, completed_ms: u64, has_lost_own_node: bool) -> Store {
+    let cuts = vec![Cut { height: 8, completed_ms, has_lost_own_node }];
+    Store { epochs: Epochs { current: 1, cuts }, ..store.clone() }
 }
 
 /// Returns a webhook in the format of release 0.5.
@@ -102,6 +112,62 @@ fn ledger_events_continue_from_the_furthest_node() {
 }
 
 #[test]
+fn a_recovery_rewinds_to_the_cut_and_is_doubtful_if_the_receiver_may_have_passed_it() {
+    for (height, has_lost_own_node, expected) in [
+        (9, false, (9, None)),
+        (5, false, (5, None)),
+        (10, false, (9, Some(9))),
+        (5, true, (5, Some(9))),
+    ] {
+        let (_directory, [old, new, _]) = nodes();
+        old.add(&webhook("a"), 1).unwrap();
+        save(&old, "a", height, Some(30));
+        let webhook = recovered(&new, 1, has_lost_own_node).get("a").unwrap();
+        assert_eq!(
+            (webhook.cursor.height, webhook.pass.doubtful_from.map(|it| it.height)),
+            expected
+        );
+        assert_eq!((webhook.unreported_cut, webhook.sending_until), (Some(at(9)), None));
+    }
+}
+
+#[test]
+fn an_acknowledgement_repeats_the_new_epoch_once_at_every_node() {
+    let (_directory, [old, new, sibling]) = nodes();
+    old.add(&webhook("a"), 1).unwrap();
+    save(&old, "a", 28, None);
+    let [new, sibling] = [new, sibling].map(|it| recovered(&it, 1, true));
+    let deliver_until = |height| {
+        new.save_progress(&Webhook { cursor: at(height), ..new.get("a").unwrap() }).unwrap();
+    };
+    let state = || {
+        let webhook = sibling.get("a").unwrap();
+        (webhook.cursor, webhook.unreported_cut, webhook.pass.doubtful_from)
+    };
+    deliver_until(12);
+    assert_eq!(state(), (at(12), None, Some(at(9))), "the old epoch's 28 is not newer");
+    sibling.acknowledge_cut().unwrap();
+    assert_eq!(state(), (at(9), Some(at(9)), None));
+    deliver_until(10);
+    sibling.acknowledge_cut().unwrap();
+    assert_eq!(state(), (at(10), None, None));
+}
+
+#[test]
+fn progress_without_an_epoch_belongs_to_the_epoch_of_its_write() {
+    let (_directory, [store, ..]) = nodes();
+    store.add(&webhook("a"), 1).unwrap();
+    let released = |values: &mut crate::store::Values| {
+        values.insert("a/progress/1".into(), json!({ "cursor": "28-0" }));
+        Ok::<_, crate::store::StoreError>(())
+    };
+    store.member_store.change(SECTION, released).unwrap();
+    transfer_webhooks(&store.member_store, 1, 3).unwrap();
+    let heights = [1, u64::MAX].map(|time_ms| progress(&recovered(&store, time_ms, true), "a").0);
+    assert_eq!(heights, [28, 9]);
+}
+
+#[test]
 fn arrivals_and_the_feed_continue_only_from_the_owner() {
     let feed = Some(FeedOptions { purpose: None, concerns: Vec::new() });
     for added in [Webhook { received: true, ..webhook("a") }, Webhook { feed, ..webhook("a") }] {
@@ -131,12 +197,12 @@ fn an_old_file_is_migrated_only_if_it_is_private() {
     let file = directory.path().join("webhooks.json");
     json_file::replace(&file, &key.encrypt(&json!([old_entry("a")]).to_string())).unwrap();
     let member_store = MemberStore::open(directory.path(), Some(key)).unwrap();
-    fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
+    fs::set_permissions(&file, fs::Permissions::from_mode(0o604)).unwrap();
     assert!(member_store.migrate_webhooks(&file, 1).unwrap_err().to_string().contains("chmod 600"));
     fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).unwrap();
     member_store.migrate_webhooks(&file, 1).unwrap();
     assert!(!file.exists());
-    assert_eq!(json!(Store { member_store, node: 1 }.all()), json!([webhook("a")]));
+    assert_eq!(json!(access(&member_store, 1).all()), json!([webhook("a")]));
 }
 
 #[test]

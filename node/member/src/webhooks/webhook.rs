@@ -49,6 +49,25 @@ pub struct Webhook {
     /// backup.
     #[serde(skip)]
     pub owner: NodeId,
+    /// The pass to which `cursor` belongs.
+    #[serde(skip)]
+    pub pass: Pass,
+    /// The first position after a cut, if the receiver must be told about that cut next.
+    #[serde(skip)]
+    pub unreported_cut: Option<Cursor>,
+}
+
+/// One pass of a webhook over the ledger's events. A recovery starts a new pass, and so does the
+/// acknowledgement of its problem. A position in a later pass is newer, whatever its height.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct Pass {
+    /// The epoch in which the pass began.
+    pub epoch: u32,
+    /// Whether an acknowledgement began the pass.
+    pub is_repetition: bool,
+    /// The first position after a cut, if the receiver may have got discarded events. It may then
+    /// ignore the events of this pass.
+    pub doubtful_from: Option<Cursor>,
 }
 
 /// The parameters of the feed for a webhook.
@@ -76,6 +95,19 @@ impl Webhook {
     /// Whether the webhook delivers the ledger's events, whose positions are equal at all nodes.
     pub fn has_ledger_events(&self) -> bool {
         !self.received && self.feed.is_none()
+    }
+
+    /// Returns the value by which the progress of two nodes is compared.
+    pub fn progress(&self) -> (u32, bool, Cursor) {
+        (self.pass.epoch, self.pass.is_repetition, self.cursor)
+    }
+
+    /// Starts a new pass, at the latest at `from`.
+    pub(super) fn rewind(&mut self, from: Cursor, pass: Pass) {
+        self.cursor = self.cursor.min(from);
+        self.sending_until = None;
+        self.pass = pass;
+        self.unreported_cut = Some(self.unreported_cut.map_or(from, |it| it.min(from)));
     }
 
     /// Whether the secrets are well-formed. This requests the secrets at time 0, so that the

@@ -64,6 +64,8 @@ impl FromStr for Cursor {
 pub struct EventView {
     /// Position of the event.
     pub cursor: Cursor,
+    /// Epoch of the block; `None` for the arrival of a record, which is not on the ledger.
+    pub epoch: Option<u32>,
     /// Ledger time of the block, Unix time in milliseconds.
     pub time_ms: u64,
     /// The transaction that emitted it.

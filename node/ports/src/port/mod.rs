@@ -2,6 +2,7 @@
 //! `node::port`.
 
 mod blocks;
+mod epochs;
 mod events;
 mod status;
 
@@ -21,6 +22,7 @@ use tokio::sync::watch;
 
 pub use self::{
     blocks::{BlockDetail, BlockItem, BlockSummary},
+    epochs::{Cut, Epochs},
     events::{Cursor, EventView, ParseCursorError},
     status::{CheckpointView, CutOff, EvidenceView, Health, NodeStatus, NodeView, RaftRole},
 };
@@ -167,6 +169,15 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// Returns up to `limit` events at or after `from`, in order; fewer if there are no more yet. A
     /// cursor before [`NodePort::first_height`] is refused with `history-not-held`.
     fn events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>>;
+
+    /// Returns the number of recoveries so far. Called for each audited read, so it must be cheap.
+    fn epoch(&self) -> u32;
+
+    /// Returns the cuts of those recoveries.
+    fn epochs(&self) -> Epochs;
+
+    /// Ends the problem `lost-transactions`.
+    fn acknowledge_lost_transactions(&self) -> PortFuture<'_, ()>;
 
     /// Returns the height of the node's oldest block, or of the next block if the node has none
     /// yet. The height rises when the node installs a snapshot, and falls again as the node fetches

@@ -25,8 +25,8 @@ use precinto_execution::{Queries, Query, QueryAt, QueryError, Registry};
 use precinto_network::NetworkHandle;
 use precinto_ports::{
     Backlog, BlockDetail, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor, CutOff,
-    EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
-    ProofOf, QueryAnswer, QueryCall, TransactionView, Wait, codes,
+    Epochs, EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView,
+    OfficerCall, ProofOf, QueryAnswer, QueryCall, TransactionView, Wait, codes,
     keyed::{KEY_BYTES, KeyedCalls, Nonce},
 };
 use precinto_protocol::{
@@ -52,7 +52,7 @@ use self::{
     writes::{Write, WriteResults, presigned, with_random_nonces},
 };
 use super::{
-    health::{halt::Halt, link::Link, metrics::Metrics},
+    health::{halt::Halt, link::Link, metrics::Metrics, recoveries::Recoveries},
     ledger::{
         allow_list::RegisteredNodes,
         attest::SignatureProgress,
@@ -120,6 +120,8 @@ pub(super) struct Port {
     pub metrics: Arc<Metrics>,
     /// The part of the block history that each node holds.
     pub history: Arc<History>,
+    /// The channel's recoveries.
+    pub recoveries: Arc<Recoveries>,
     /// The members' decisions to withhold AEO benefits from individual operators.
     pub withholdings: withholdings::LiveWithholdings,
     /// Index of this member's recent calls that have an idempotency key.
@@ -393,7 +395,7 @@ impl NodePort for SharedPort {
         from: Cursor,
         limit: usize,
     ) -> BoxFuture<'_, Result<Vec<EventView>, NodeError>> {
-        let read = self.read(move |_, view| {
+        let read = self.read(move |port, view| {
             let first = first_height(&view)?;
             // Height 0 is the genesis, which has no events.
             if from.height.max(1) < first {
@@ -401,9 +403,24 @@ impl NodePort for SharedPort {
             }
             let from = Position { height: from.height, index: from.index };
             let events = view.events(from, limit)?.into_iter();
-            events.map(|event| event_view(&view, event)).collect::<anyhow::Result<Vec<_>>>().map(Ok)
+            events
+                .map(|event| event_view(&view, event, port.origin.epoch))
+                .collect::<anyhow::Result<Vec<_>>>()
+                .map(Ok)
         });
         async move { read.await? }.boxed()
+    }
+
+    fn epoch(&self) -> u32 {
+        self.0.origin.epoch
+    }
+
+    fn epochs(&self) -> Epochs {
+        self.0.recoveries.epochs()
+    }
+
+    fn acknowledge_lost_transactions(&self) -> BoxFuture<'_, Result<(), NodeError>> {
+        self.read(|port, _| port.recoveries.acknowledge())
     }
 
     fn first_height(&self) -> BoxFuture<'_, Result<u64, NodeError>> {

@@ -4,10 +4,14 @@
 use std::fs;
 
 use precinto_cluster_tests::{Author, Load, Network, PATIENCE, audit, eventually};
+use serde_json::Value;
 
-use crate::founding::{BR, PE, UY, adopt, certify, found_with, shell, verify, voters};
+use crate::founding::{
+    BR, PE, UY, adopt, certify, found_with, localhost_port, printed, shell, verify, voters,
+};
 use crate::governance::{enact, propose, write_next_aeo};
 use crate::protection;
+use crate::webhooks::Receiver;
 
 /// Brazil's directory at the time of the loss, which turns up later.
 const SAVED: &str = "saved";
@@ -55,10 +59,22 @@ fn recover(network: &mut Network) {
         let options = format!("--node {node} --p2p {p2p} --api {address}:870{node}");
         shell(network).ok(member, &format!("node restore {member}.backup --to {to} {options}"));
         adopt(network, member, node);
-        successors += &format!(" --successor {to}/replace-node.cbor");
+        let request = format!("{member}.request");
+        fs::copy(network.root().join(to).join("replace-node.cbor"), network.root().join(&request))
+            .unwrap();
+        successors += &format!(" --successor {request}");
     }
     let shell = shell(network);
-    shell.ok(UY, &format!("root recover {SURVIVOR} --voter 1 {successors} --to recovery.root"));
+    let draft = |options: &str| format!("root recover {SURVIVOR} --voter 1 {successors} {options}");
+    let unknown = shell.json(UY, &draft("--to unknown.root"));
+    assert_eq!(unknown["ledgers"][1]["height"], Value::Null, "{unknown}");
+    shell.ok(BR, "root show br-rfb/nodes/4 --output br.height");
+    let options = "--height br.height --to recovery.root";
+    shell.refused(UY, &draft(options), "the backup of node 2 of br-rfb continues beyond the cut");
+    shell.ok(UY, &draft(&format!("{options} --accept-loss")));
+    let ledgers = shell.json(UY, "root show recovery.root")["ledgers"].take();
+    let lost = [0, 1, 2].map(|index| ledgers[index]["lost_blocks"].as_u64().map(|it| it > 0));
+    assert_eq!(lost, [Some(false), Some(true), None], "{ledgers}");
     let sign = |member: &str| {
         shell.ok(
             UY,
@@ -75,6 +91,40 @@ fn recover(network: &mut Network) {
     sign(PE);
     for directory in [SURVIVOR, "br-rfb/nodes/4", "pe-sunat/nodes/5"] {
         shell.ok(UY, &apply(directory));
+    }
+}
+
+/// Brazil's backup had a suspension after the cut, which Brazil's receiver has also got.
+async fn the_losses_are_listed_until_they_are_acknowledged(
+    network: &Network,
+    suspension: &Value,
+    receiver: &Receiver,
+) {
+    let list = network.node(4).directory().join("lost-epoch-1.txt");
+    let list = fs::read_to_string(list).unwrap();
+    let first = list.lines().find(|line| line.starts_with("  ")).unwrap();
+    let id = suspension["id"].as_str().unwrap();
+    let expected =
+        format!("br-rfb: authorization N-BEYOND: suspended (security) [transaction {id}]");
+    assert!(first.ends_with(&expected) && list.contains("BEYOND: certified"), "{list}");
+
+    let node = network.node(4).url();
+    let shell = shell(network);
+    let at_successor = |account: &str, command: &str| {
+        shell
+            .json(BR, &format!("--url {node} --token-file {BR}/nodes/4/tokens/{account} {command}"))
+    };
+    at_successor("officer", &certify("NEW"));
+    at_successor("officer", "aeo suspend N-NEW --reason security");
+    receiver.await_numbers(&["N-BEYOND", "N-NEW"]).await;
+    crate::absence::whole_history(network, 4).await;
+    let mut expected = vec!["lost-transactions", "webhook-cut"];
+    loop {
+        let mut problems = network.client(4).problems().await.unwrap();
+        problems.retain(|it| ["lost-transactions", "webhook-cut", "history"].contains(&&*it.code));
+        assert_eq!(Vec::from_iter(problems.iter().map(|it| &it.code)), expected);
+        let Some(code) = expected.pop() else { break };
+        at_successor("admin", &format!("node acknowledge {code}"));
     }
 }
 
@@ -134,11 +184,13 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
     let mut network = found_with(&["governance", "aeo"], true).await;
     network.boot_all().await;
     shell(&network).certify_and_prove("BEFORE").await;
-    for (member, node) in [(BR, 2), (PE, 3)] {
-        shell(&network)
-            .ok(member, &format!("node backup {member}/nodes/{node} --to {member}.backup"));
-    }
-    // The backups lack this module, so the successors must fetch it for their snapshots.
+    let port = localhost_port();
+    let add = format!("--account admin webhook add http://127.0.0.1:{port}/ --topic aeo.suspended");
+    let webhook = shell(&network).json(BR, &add);
+    let secret = webhook["secret"].as_str().unwrap();
+    let receiver = Receiver::start(port, secret, &network.root().join("received"));
+    shell(&network).ok(PE, &format!("node backup {PE}/nodes/3 --to {PE}.backup"));
+    // Peru's backup lacks this module, so the successor must fetch it for its snapshot.
     write_next_aeo(&network);
     enact(&network, propose(&network, "--install next/aeo.wasm"), &[UY, BR]).await;
     let clients = vec![network.client(1), network.client(2), network.client(3)];
@@ -152,14 +204,25 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
     assert!(network.ended(1).await.success());
     network.leader_among(&[2, 3]).await;
     let beyond = shell(&network).json(BR, &certify("BEYOND"));
+    let suspension = shell(&network).json(BR, "aeo suspend N-BEYOND --reason security");
+    shell(&network).ok(BR, &format!("node backup {BR}/nodes/2 --ledger --to {BR}.backup"));
+    receiver.await_numbers(&["N-BEYOND"]).await;
+    let audit = |network: &Network, node: u64| {
+        let directory = network.node(node).directory().display();
+        let source = format!("--from {directory} --genesis {UY}/genesis.cbor");
+        shell(network).run(UY, &format!("audit {source} --output audited-before"))
+    };
     network.terminate(2);
     assert!(network.ended(2).await.success());
+    audit(&network, 2);
     destroy_two_voters(&mut network);
 
     a_foreign_history_is_refused(&network);
     recover(&mut network);
     let saved = format!("root apply recovery.root {SAVED}/nodes/2");
     shell(&network).refused(UY, &saved, beyond["id"].as_str().unwrap());
+    let shorter = printed(&audit(&network, 1));
+    assert!(shorter.contains("claims a recovery that cut off blocks"), "{shorter}");
     for node in [1, 4, 5] {
         network.boot(node);
     }
@@ -176,6 +239,7 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
     for (operator, epoch) in [("BEFORE", 0), ("AFTER", 1)] {
         assert_eq!(shell(&network).json(UY, &verify(operator))["epoch"], epoch);
     }
+    the_losses_are_listed_until_they_are_acknowledged(&network, &suspension, &receiver).await;
     the_old_epoch_stays_outside(&mut network).await;
     let cut_off = shell(&network).run(UY, "aeo show aeo BEYOND --linearizable --check");
     assert_eq!(

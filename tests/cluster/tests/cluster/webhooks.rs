@@ -40,6 +40,12 @@ impl Receiver {
         Receiver { process, output: output.into() }
     }
 
+    /// Waits until the accepted events are those of the authorizations with these numbers.
+    pub(crate) async fn await_numbers(&self, numbers: &[&str]) {
+        let have_arrived = || self.events().iter().map(|it| &it.1).eq(numbers).then_some(());
+        eventually("the events arrive", WITHIN, async || have_arrived()).await;
+    }
+
     /// Returns the topic and number of every accepted event.
     fn events(&self) -> Vec<(String, String)> {
         let text = std::fs::read_to_string(&self.output).unwrap_or_default();

@@ -37,6 +37,7 @@ use crate::{
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
     model::{AsOf, ConsistencyParam},
+    routes::event_epochs::{check_list_epoch, list_epoch},
     routes::{
         common::{
             calls::query_aeo,
@@ -220,6 +221,8 @@ struct ListCursor {
     /// Set if the wanted status is `issuer-left`, which the contract does not know.
     #[n(6)]
     issuer_left: Option<bool>,
+    #[n(7)]
+    epoch: Option<u32>,
 }
 
 impl ListCursor {
@@ -234,6 +237,7 @@ impl ListCursor {
             let rule = "belongs to a query with a different filter; repeat the original filter or omit the filter";
             return Err(ApiError::parameter("cursor", rule));
         }
+        check_list_epoch(node, cursor.epoch)?;
         let mut heights = node.watch_height();
         let catch_up = heights.wait_for(|height| *height >= cursor.height);
         if !matches!(timeout(CATCH_UP_TIMEOUT, catch_up).await, Ok(Ok(_))) {
@@ -269,6 +273,7 @@ impl ListCursor {
         let issuer_left = (params.standing.as_deref() == Some(ISSUER_LEFT)).then_some(true);
         Ok(ListCursor {
             issuer_left,
+            epoch: list_epoch(node),
             params_digest,
             height: 0,
             as_of,

@@ -31,6 +31,7 @@ use crate::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
     },
+    routes::event_epochs::{check_list_epoch, list_epoch},
     routes::{
         common::{
             fields::{self, FieldError},
@@ -148,6 +149,8 @@ struct PageCursor {
     /// later pages, because names can affect the sort order.
     #[n(3)]
     has_names: bool,
+    #[n(4)]
+    epoch: Option<u32>,
 }
 
 /// Lists authorizations in a chosen order, with their names, their eligibility and their total.
@@ -180,6 +183,7 @@ pub(crate) async fn list(
     let watched = state.member.watch_lists.read(caller.name()).tags();
     let party = state.node.member();
 
+    cursor.iter().try_for_each(|it| check_list_epoch(&*state.node, it.epoch))?;
     let name_requirement = if cursor.as_ref().is_some_and(|it| it.has_names) {
         NameRequirement::Required
     } else {
@@ -229,7 +233,9 @@ pub(crate) async fn list(
     let next = page.authorizations.last().filter(|_| page.has_more).map(|last| {
         let member = last.authorization.member.clone();
         let number = last.authorization.number.clone();
-        hex::encode(cbor::encode(&PageCursor { as_of: inquiry.as_of, member, number, has_names }))
+        let epoch = list_epoch(&*state.node);
+        let cursor = PageCursor { as_of: inquiry.as_of, member, number, has_names, epoch };
+        hex::encode(cbor::encode(&cursor))
     });
 
     let (names, removals) = reader.finish(page.authorizations.iter());

@@ -85,13 +85,15 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
         return Ok(());
     }
     let mut table = Table::new(["TIME (UTC)", "ACCOUNT", "ROUTE", "REQUEST", "HEIGHT", "RESULTS"]);
-    for entry in entries.value {
+    for (index, entry) in entries.value.into_iter().enumerate() {
+        let epoch = entries.json["entries"][index]["epoch"].as_u64();
+        let epoch = epoch.map(|it| format!("@{it}")).unwrap_or_default();
         table.row([
             output::time(entry.time_ms),
             entry.account,
             entry.route,
             entry.asked.to_string(),
-            entry.height.map(|height| height.to_string()).unwrap_or_default(),
+            entry.height.map(|height| format!("{height}{epoch}")).unwrap_or_default(),
             entry.results.map(|results| results.to_string()).unwrap_or_default(),
         ]);
     }

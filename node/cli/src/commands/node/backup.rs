@@ -382,7 +382,7 @@ fn print(created: &Successor, new: &NewNode, json: bool) {
         format_args!(
             "Created node {node} (the replacement for node {replaces}) in {dir}. Next, the member's admin runs, through \
              any running node (--at, or --url and --token-file):\n\n{replace_commands}\nThen start the node and, where the old \
-             node was a voter, run:\n\n{promote_commands}\nIf most voters are lost, pass the request to `precinto root recover` instead."
+             node was a voter, run:\n\n{promote_commands}\nIf half of the voters or more are lost, follow \"Recovering a network\" in LOST-NODES.md instead."
         ),
     );
     print_warnings(&created.warnings, json);

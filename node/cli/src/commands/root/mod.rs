@@ -1,6 +1,7 @@
 //! `precinto root`: decisions that members sign offline with their root keys.
 
 mod print;
+mod recover;
 mod submit;
 
 use std::path::{Path, PathBuf};
@@ -15,8 +16,6 @@ use precinto_admin::{
 use precinto_protocol::{
     cbor,
     governance::{Objection, RootChange},
-    identity::NodeId,
-    membership::Membership,
 };
 use precinto_server::node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL};
 use precinto_storage::StorageError;
@@ -70,29 +69,16 @@ pub enum RootCommand {
     },
     /// Draft the statement that recovers a channel after at least half of its voters are lost.
     /// Every node that you do not specify is retired
-    Recover {
-        /// Directory of the surviving node with the longest ledger; the node must be stopped. If
-        /// all nodes are lost, the directory of an archive
-        node_dir: PathBuf,
-        /// Surviving node that becomes a voter, or successor that starts from the archive; may be
-        /// repeated
-        #[arg(long, value_name = "NODE", required = true)]
-        voter: Vec<NodeId>,
-        /// Surviving node that becomes a learner; may be repeated
-        #[arg(long, value_name = "NODE")]
-        learner: Vec<NodeId>,
-        /// The file replace-node.cbor of a successor, which is a node that replaces a lost one (see
-        /// `precinto node restore`); may be repeated
-        #[arg(long, value_name = "FILE")]
-        successor: Vec<PathBuf>,
-        /// Statement file to create
-        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
-        to: PathBuf,
-    },
-    /// Show what a statement, a seal or a root call decides, and who has signed
+    Recover(recover::RecoverArgs),
+    /// Show what a statement, a seal or a root call decides, and who has signed. For a directory,
+    /// show the height of its ledger
     Show {
-        /// The statement or root call
+        /// The statement or root call, or the directory of a stopped node, a successor or an
+        /// archive
         file: PathBuf,
+        /// Write the directory's height to this new file, for `precinto root recover --height`
+        #[arg(long, short, value_name = "FILE")]
+        output: Option<PathBuf>,
     },
     /// Add your member's signature to a statement or a seal, or the new key's signature to a root
     /// call, offline
@@ -125,8 +111,8 @@ pub enum RootCommand {
         file: PathBuf,
         /// Directory of the node
         node_dir: PathBuf,
-        /// Directory of the archive from which the statement was drafted; a successor that was
-        /// named with --voter needs it
+        /// Directory of the archive from which the statement was drafted; a node that was named
+        /// with --voter or --learner takes the blocks that it lacks from there
         #[arg(long, value_name = "DIR")]
         archive: Option<PathBuf>,
     },
@@ -241,32 +227,16 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             let file = SealFile { seal: client.draft_seal().await?, signers };
             write_draft(&Decision::from_seal(&file)?, &cbor::encode(&file), &to, json)
         }
-        RootCommand::Recover { node_dir, voter, learner, successor, to } => {
-            root::check_absent(&to)?;
-            let survivors = Membership {
-                voters: voter.into_iter().collect(),
-                learners: learner.into_iter().collect(),
-            };
-            let dir = channel_dir(node_dir, target);
-            // This is the directory that contains the output file.
-            let scratch_dir = to.with_file_name(".");
-            let (statement, audit) =
-                root::draft_recovery(&dir, survivors, &successor, &scratch_dir)?;
-            for dir in successor.iter().filter_map(|request| request.parent()) {
-                warn_of_newer_backup(dir, &statement);
-            }
-            if let Some(audit) = audit {
-                output::notice(format_args!(
-                    "Audited the archive: it ends with block {} of {} UTC, and a majority of the members signed it up to block \
-                     {}. All later transactions are lost",
-                    audit.height,
-                    output::time(audit.time_ms),
-                    audit.confirmed
-                ));
-            }
-            write_statement(&statement, &to, json)
+        RootCommand::Recover(args) => recover::draft(args, target, json),
+        RootCommand::Show { file, output } if file.is_dir() => {
+            recover::show_height(&channel_dir(file, target), output.as_deref(), json)
         }
-        RootCommand::Show { file } => {
+        RootCommand::Show { file, output } => {
+            ensure!(
+                output.is_none(),
+                "--output needs a node's directory, but {} is none",
+                file.display()
+            );
             match Document::read(&file)? {
                 Document::Statement(statement) => {
                     print::decision(&Decision::from_statement(&statement)?, json)
@@ -310,7 +280,7 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
                 warn_of_newer_backup(&dir, &statement);
             }
             let report = root::apply(&file, &dir, archive.as_deref())?;
-            print::recovery_report(&report, json);
+            print::recovery_report(&report, json)?;
             // The *cut* is the position at which a recovery truncates the ledger's log. `BeyondCut`
             // means that this node has executed transactions after the cut.
             if report.outcome != Outcome::BeyondCut {

@@ -1,8 +1,14 @@
 //! The output of the `root` commands.
 
-use std::path::Path;
+use std::{
+    fs::File,
+    io::{BufRead, BufReader},
+    path::Path,
+};
 
-use precinto_admin::root::{Decision, Outcome, RecoveryReport, is_signed_by_new_key};
+use precinto_admin::root::{
+    ComparedLedger, Decision, Outcome, RecoveryReport, is_signed_by_new_key,
+};
 use precinto_protocol::{
     governance::{RootCall, RootChange},
     identity::KeyId,
@@ -10,6 +16,9 @@ use precinto_protocol::{
 use serde_json::json;
 
 use crate::output;
+
+/// Number of lines that `root apply` prints of the list of lost transactions.
+const MAX_LOST_LINES: usize = 40;
 
 /// Prints text from another member's file, with control characters replaced. Such characters could
 /// hide part of the decision from the signer.
@@ -34,7 +43,8 @@ pub(super) fn decision(decision: &Decision, json: bool) {
     if is_recovery {
         line(&format!("Epoch: {epoch} ends, {} starts", epoch.saturating_add(1)));
         // The cut is the position at which the recovery truncates the ledger's log.
-        line(&format!("Cut: {size} leaves, root {root}"));
+        let block = decision.height.map(|it| format!("after block {it}, ")).unwrap_or_default();
+        line(&format!("Cut: {block}{size} leaves, root {root}"));
     } else {
         line(&format!("Checkpoint: epoch {epoch}, {size} leaves, root {root}"));
     }
@@ -62,12 +72,8 @@ pub(super) fn decision(decision: &Decision, json: bool) {
     for (member, id) in &decision.root_keys {
         line(&format!("New root key of {member} (confirm it with that member): {id}"));
     }
-    if is_recovery && decision.kept.is_empty() {
-        line(
-            "No node survives: all transactions after the cut are lost, and their number is unknown",
-        );
-    } else if is_recovery {
-        print_transactions("Transactions cut off at the drafting node", &decision.cut_off);
+    if is_recovery {
+        print_ledgers(decision);
     }
     let voters = decision.kept.iter().chain(&decision.added).filter(|it| it.role == "voter");
     if is_recovery && let Some(risk) = precinto_api::fault_tolerance_warning(voters.count()) {
@@ -142,13 +148,19 @@ pub(super) fn new_key_must_sign(file: &Path) {
     ));
 }
 
-pub(super) fn recovery_report(recovery: &RecoveryReport, json: bool) {
+pub(super) fn recovery_report(recovery: &RecoveryReport, json: bool) -> anyhow::Result<()> {
     if json {
-        return output::json(recovery);
+        output::json(recovery);
+        return Ok(());
     }
-    if let Some(report) = &recovery.report {
-        print_transactions("Transactions of this node that the recovery loses", &recovery.lost);
-        line(&format!("The report is in {report}"));
+    if let Some(list) = &recovery.list {
+        let lines = BufReader::new(File::open(list)?).lines();
+        for text in lines.take(MAX_LOST_LINES) {
+            line(&text?);
+        }
+        line(&format!("The whole list is in {}", list.display()));
+    } else {
+        line("This node holds no transaction that the recovery loses");
     }
     let RecoveryReport { node, epoch, .. } = recovery;
     match recovery.outcome {
@@ -159,11 +171,71 @@ pub(super) fn recovery_report(recovery: &RecoveryReport, json: bool) {
         // This node has executed transactions after the cut, so it cannot start in the new epoch.
         Outcome::BeyondCut => {}
     }
+    Ok(())
 }
 
-fn print_transactions(title: &str, ids: &[String]) {
-    line(&format!("{title}: {}", ids.len()));
-    for id in ids {
-        line(&format!("  {id}"));
+/// Prints the ledger of each node, and what the recovery is known to lose.
+fn print_ledgers(decision: &Decision) {
+    line("Ledgers, as the members reported them:");
+    for ledger in &decision.ledgers {
+        let end = ledger.height.zip(ledger.time_ms);
+        let end = end.map(|end| ledger_end(ledger.is_backup, end, ledger.unexecuted));
+        line(&format!("  {}: {}", owner(ledger), end.as_deref().unwrap_or("unknown")));
     }
+    if !decision.cut_off.is_empty() {
+        line(&format!("Unexecuted transactions that are lost: {}", decision.cut_off.len()));
+        decision.cut_off.iter().for_each(|id| line(&format!("  {id}")));
+    }
+    let unknown = decision.ledgers.iter().filter(|it| it.height.is_none());
+    let unknown = Vec::from_iter(unknown.map(owner)).join(" and ");
+    if let Some(advice) = longer_ledger(decision) {
+        line(&format!(
+            "Warning: {advice}. To keep them, draft the recovery from that ledger's archive"
+        ));
+    } else if unknown.is_empty() {
+        line("The cut is at the end of the longest ledger");
+    }
+    if !unknown.is_empty() {
+        line(&format!(
+            "Warning: the ledger of {unknown} is unknown, and may be longer. Before you sign, ask for its \
+             height (`precinto root show NODE_DIR --output FILE`), and draft again with --height FILE"
+        ));
+    }
+    if !decision.retired.is_empty() {
+        line(
+            "A lost node may have had later blocks than its backup. Nobody can list their transactions",
+        );
+    }
+}
+
+fn owner(ledger: &ComparedLedger) -> String {
+    let member = ledger.member.as_ref().map(|it| format!(" of {it}")).unwrap_or_default();
+    format!("node {}{member}", ledger.node)
+}
+
+/// Describes the end of a ledger, which is given by its last block's height and time.
+pub(super) fn ledger_end(
+    is_backup: bool,
+    (height, time_ms): (u64, u64),
+    unexecuted: u64,
+) -> String {
+    let source = if is_backup { "its backup" } else { "its ledger" };
+    let end = format!("{source} ends with block {height} of {} UTC", output::time(time_ms));
+    match (height, unexecuted) {
+        (0, 0) => format!("{source} has no block"),
+        (_, 0) => end,
+        (_, count) => format!("{end}. Later transactions that it had not executed: {count}"),
+    }
+}
+
+/// Names the longest ledger, if it continues after the cut.
+pub(super) fn longer_ledger(decision: &Decision) -> Option<String> {
+    let longest = decision.ledgers.iter().max_by_key(|it| it.lost_blocks)?;
+    let blocks = longest.lost_blocks.filter(|it| *it > 0)?;
+    Some(format!(
+        "the {} of {} continues beyond the cut, so this recovery loses its last {}",
+        if longest.is_backup { "backup" } else { "ledger" },
+        output::plain(&owner(longest)),
+        output::count_with_noun(blocks as usize, "block")
+    ))
 }

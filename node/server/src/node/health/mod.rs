@@ -10,3 +10,4 @@ pub(super) mod link;
 mod member_keys;
 pub(super) mod metrics;
 pub(super) mod problems;
+pub(super) mod recoveries;

@@ -106,6 +106,8 @@ pub fn open(
             )
         }
         StorageError::InUse { .. } => anyhow::Error::new(error).context("cannot open the storage"),
+        error if error.is_permission_denied() => anyhow::Error::new(error)
+            .context(format!("the node's user has no permission to use {}", data.display())),
         other => anyhow::Error::new(other)
             .context("cannot open the storage (run `precinto fsck` to find the cause)"),
     })?;

@@ -1,5 +1,6 @@
 //! Converts blocks, nodes, checkpoints and events to the types of the HTTP API.
 
+use anyhow::Context;
 use precinto_core::{EventRecord, StatePort};
 use precinto_execution::Registry;
 use precinto_ports::{
@@ -121,14 +122,22 @@ pub(super) fn checkpoint_view(node: &Node, signed: &SignedCheckpoint) -> Checkpo
 pub(super) fn event_view(
     view: &LedgerView,
     stored: precinto_storage::StoredEvent,
+    node_epoch: u32,
 ) -> anyhow::Result<EventView> {
     let record: EventRecord = cbor::decode(&stored.bytes)?;
     let summary = view.summary(stored.position.height)?;
-    let time_ms = summary.map(|summary| summary.time_ms);
+    let summary = summary.context("the summary of an event's block is missing")?;
+    let epoch = match node_epoch {
+        0 => 0,
+        _ => {
+            let leaf = view.leaf(summary.log_size - 1)?;
+            cbor::decode::<BlockLeaf>(&leaf.context("the leaf of a block is missing")?)?.epoch
+        }
+    };
     Ok(EventView {
         cursor: Cursor { height: stored.position.height, index: stored.position.index },
-        time_ms: time_ms
-            .ok_or_else(|| anyhow::anyhow!("the summary of an event's block is missing"))?,
+        epoch: Some(epoch),
+        time_ms: summary.time_ms,
         transaction: record.transaction,
         member: record.member,
         event: record.event,

@@ -5,11 +5,13 @@ use std::sync::Arc;
 use precinto_api::{ApiConfig, HttpMetrics, Router, Webhooks};
 use precinto_execution::Queries;
 use precinto_ports::NodePort;
+use precinto_storage::ChannelDirectory;
 use tokio::sync::watch;
 
 use super::Shared;
 use crate::{
     node::{
+        health::recoveries::Recoveries,
         ledger::{
             attest::SignatureProgress,
             endorse::{Collector, CollectorParts, Endorser},
@@ -46,6 +48,17 @@ impl Shared {
         (registry, signatures): (prometheus::Registry, Signatures),
         (exchange, tlog): (Arc<Exchange>, Arc<Tlog>),
     ) -> anyhow::Result<Router> {
+        let recoveries = Arc::new(Recoveries {
+            origin: self.origin,
+            member: self.node.member.clone(),
+            ledger: self.ledger.clone(),
+            directory: std::path::absolute(config.contacts.with_file_name("."))?,
+            storage: ChannelDirectory::new(&config.data),
+            metrics: self.metrics.clone(),
+            complete_epochs: Default::default(),
+            lists: Default::default(),
+        });
+        owner::spawn_task("lost transactions", recoveries.clone().report_losses());
         let port = Port {
             genesis: self.genesis.clone(),
             origin: self.origin,
@@ -76,6 +89,7 @@ impl Shared {
             link: self.link.clone(),
             metrics: self.metrics.clone(),
             history: self.history.clone(),
+            recoveries,
             withholdings: Default::default(),
             key_index: Default::default(),
             lookup_key: config.key("lookup.key")?,

@@ -32,6 +32,7 @@ impl Exchange {
             let topic = format!("{contract}.received");
             events.push(EventView {
                 cursor: Cursor { height: number, index: 0 },
+                epoch: None,
                 time_ms: arrived_ms,
                 transaction,
                 member: owner,

@@ -1,0 +1,202 @@
+//! Describes lost transactions for the officers who must repeat them.
+
+use precinto_core::cuts::{Loss, LostTransaction};
+use precinto_protocol::{
+    aeo::{Alias, Date, Mra, PendingAction, Transition, withholding::Withholding},
+    agreements::{Agreement, erasure::erased_record},
+    cbor,
+    documents::DocumentChange,
+    outcome::{Event, Outcome},
+    records::WithdrawalReason,
+};
+use precinto_records::{NOTARIZED_TYPES, contract, decode_version};
+
+/// The events, besides all withdrawals, whose loss gives a benefit or an access back.
+const URGENT_TOPICS: [&str; 15] = [
+    "aeo.alias-retired",
+    "aeo.annulled",
+    "aeo.mra-left",
+    "aeo.revoked",
+    "aeo.suspended",
+    "aeo.withheld",
+    "agreements.copies-erased",
+    "agreements.erasure-ordered",
+    "agreements.hold-changed",
+    "agreements.left",
+    "agreements.suspended",
+    "documents.replaced",
+    "documents.revoked",
+    "governance.identity",
+    "models.retired",
+];
+
+/// The sections of the list, in their order.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Section {
+    Urgent,
+    Other,
+    Rejected,
+}
+
+const HEADINGS: [(Section, &str); 3] = [
+    (
+        Section::Urgent,
+        "Repeat these first: suspensions, revocations, withholdings, erasures, ended agreements \
+         and changes of keys",
+    ),
+    (Section::Other, "Other transactions"),
+    (Section::Rejected, "Rejected transactions, which had no effect"),
+];
+
+fn section(transaction: &LostTransaction) -> Section {
+    let is_urgent =
+        |it: &Event| it.topic.ends_with(".withdrawn") || URGENT_TOPICS.contains(&&*it.topic);
+    match transaction.record.as_ref().map(|it| &it.outcome) {
+        Some(Outcome::Rejected { .. }) => Section::Rejected,
+        _ if transaction.events.iter().any(is_urgent) => Section::Urgent,
+        _ => Section::Other,
+    }
+}
+
+/// Returns the summary and the whole list. The summary names no operator and no record, because
+/// every account can read it.
+pub(super) fn describe(epoch: u64, loss: &Loss) -> (String, String) {
+    let of_section = |wanted| loss.transactions.iter().filter(move |it| section(it) == wanted);
+    let mut summary = format!(
+        "the recovery that started epoch {epoch} discarded transactions that this node held: {} in \
+         all, and {} urgent",
+        loss.transactions.len(),
+        of_section(Section::Urgent).count()
+    );
+    if loss.unknown_blocks > 0 {
+        summary += &format!(". The content of {} blocks is unknown", loss.unknown_blocks);
+    }
+    let mut text = format!(
+        "T{}.\nEach member repeats its own transactions, in the order of their times (UTC).\n",
+        &summary[1..]
+    );
+    for (wanted, heading) in HEADINGS {
+        let lines = Vec::from_iter(of_section(wanted).map(line));
+        if !lines.is_empty() {
+            text += &format!("\n{heading}:\n{}", lines.concat());
+        }
+    }
+    (summary, text)
+}
+
+fn line(transaction: &LostTransaction) -> String {
+    let LostTransaction { id, contract, method, record, events } = transaction;
+    let origin = record.as_ref().map_or("never executed".into(), |it| {
+        let seconds = it.time_ms / 1000 % 86_400;
+        let time = format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
+        format!("{} {time} {}", Date::of_ms(it.time_ms), it.member)
+    });
+    let effects = match events.is_empty() {
+        true => format!("a call of {contract}.{method}"),
+        false => Vec::from_iter(events.iter().map(effect)).join("; "),
+    };
+    let line = format!("  {origin}: {effects} [transaction {id}]");
+    line.replace(char::is_control, "\u{fffd}") + "\n"
+}
+
+/// Describes an event by its subject, its change and its reason.
+fn effect(event: &Event) -> String {
+    let change = event.topic.split_once('.').map_or("", |it| it.1).replace('-', " ");
+    match subject_and_reason(event) {
+        Some((subject, None)) => format!("{subject}: {change}"),
+        Some((subject, Some(reason))) => format!("{subject}: {change} ({reason})"),
+        None => format!("{}: {change}", event.contract),
+    }
+}
+
+fn subject_and_reason(event: &Event) -> Option<(String, Option<String>)> {
+    let payload = &event.payload;
+    let with_reference = |class: String, reference: &str| match reference {
+        "" => class,
+        reference => format!("{class}, reference {reference}"),
+    };
+    let is_record = |it: &_| contract(*it) == Some(&event.contract);
+    if let Some(record_type) = NOTARIZED_TYPES.into_iter().find(is_record) {
+        let version = decode_version(record_type, payload).ok()?;
+        let reason = version.withdrawn.map(|reason| match reason {
+            WithdrawalReason::Rights => format!("{reason}, so it was erased"),
+            reason => reason.to_string(),
+        });
+        return Some((format!("{} {}", record_type.name(), version.id), reason));
+    }
+    if let Ok(Some((record, _))) = erased_record(&event.topic, payload) {
+        let subject = format!("{} {} of {}", record.record_type.name(), record.id, record.owner);
+        return Some((subject, None));
+    }
+    Some(match (&*event.contract, &*event.topic) {
+        (_, "aeo.withheld" | "aeo.lifted") => {
+            let decision: Withholding = cbor::decode(payload).ok()?;
+            let reason = match decision.is_automatic() {
+                true => "automatic, for a linked operator".into(),
+                false => with_reference(decision.class.to_string(), &decision.reference),
+            };
+            (format!("benefits of the operator with the tag {}", decision.operator), Some(reason))
+        }
+        (_, "aeo.proposed" | "aeo.declined") => {
+            let pending: PendingAction = cbor::decode(payload).ok()?;
+            (format!("authorization {}", pending.number), Some(pending.action.to_string()))
+        }
+        (_, "aeo.alias-declared" | "aeo.alias-retired") => {
+            let alias: Alias = cbor::decode(payload).ok()?;
+            (format!("operator with the tag {}", alias.operator), None)
+        }
+        (_, "aeo.mra-proposed" | "aeo.mra-accepted" | "aeo.mra-left") => {
+            (format!("arrangement {}", cbor::decode::<Mra>(payload).ok()?.id), None)
+        }
+        ("aeo", _) => {
+            let transition: Transition = cbor::decode(payload).ok()?;
+            let reason =
+                transition.class.map(|it| with_reference(it.to_string(), &transition.reference));
+            (format!("authorization {}", transition.authorization.number), reason)
+        }
+        ("agreements", _) => {
+            (format!("agreement {}", cbor::decode::<Agreement>(payload).ok()?.id), None)
+        }
+        ("documents", _) => {
+            let document = cbor::decode::<DocumentChange>(payload).ok()?.document;
+            let subject = format!("{} with the digest {}", document.kind, document.digest);
+            (subject, document.reason.map(|it| it.to_string()))
+        }
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::{hash::Hash, transaction::TransactionId};
+
+    use super::*;
+
+    fn transaction(topic: Option<&str>) -> LostTransaction {
+        let event = |topic: &str| Event {
+            contract: "seals".into(),
+            topic: topic.into(),
+            payload: Vec::new(),
+        };
+        LostTransaction {
+            id: TransactionId(Hash::ZERO),
+            contract: "seals".into(),
+            method: "fit".into(),
+            record: None,
+            events: topic.map(event).into_iter().collect(),
+        }
+    }
+
+    #[test]
+    fn urgent_transactions_come_first_and_unknown_ones_are_still_listed() {
+        let transactions = [None, Some("seals.broken\u{1b}"), Some("seals.withdrawn")];
+        let loss = Loss { transactions: transactions.map(transaction).into(), unknown_blocks: 0 };
+        let (summary, text) = describe(1, &loss);
+        assert!(summary.ends_with("3 in all, and 1 urgent"), "{summary}");
+        let effects = text.lines().filter_map(|it| it.split_once("executed: ")?.1.split_once(" ["));
+        assert_eq!(
+            Vec::from_iter(effects.map(|it| it.0)),
+            ["seals: withdrawn", "a call of seals.fit", "seals: broken\u{fffd}"]
+        );
+    }
+}
