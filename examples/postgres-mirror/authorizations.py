@@ -27,6 +27,8 @@ class Authorizations(FeedMirror):
         """Stores each authorization's state, and its history if the number of transitions has changed."""
         answers = [it.authorization for it in items if isinstance(it, AuthorizationItem)]
         keys = [[it.member for it in answers], [it.number for it in answers]]
+        # A recovery can replace transitions without changing their number.
+        connection.execute(DELETE_OTHER_EPOCHS, [self.epoch, *keys])
         stored = {row[:2]: row[2] for row in connection.execute(COUNT_TRANSITIONS, keys)}
         changed = [it for it in answers if stored.get((it.member, it.number)) != it.transitions]
         with ThreadPoolExecutor(READERS) as readers:
@@ -39,7 +41,8 @@ class Authorizations(FeedMirror):
                 DELETE_TRANSITIONS, [it for it in known if (it["member"], it["number"]) in stored]
             )
             cursor.executemany(INSERT_TRANSITION, [row for it in histories for row in it])
-            cursor.executemany(UPSERT_ANSWER, [answer_row(it, listing, as_of) for it in answers])
+            rows = [{**answer_row(it, listing, as_of), "epoch": self.epoch} for it in answers]
+            cursor.executemany(UPSERT_ANSWER, rows)
 
     def history(self, it: AuthorizationState) -> list[Row]:
         """Returns exactly as many transitions as the feed's item reports.
@@ -77,6 +80,12 @@ COUNT_TRANSITIONS: LiteralString = """
     GROUP BY member, number
 """
 
+DELETE_OTHER_EPOCHS: LiteralString = """
+    DELETE FROM aeo_transition WHERE (member, number) IN (
+        SELECT member, number FROM aeo_answer
+        WHERE epoch <> %s AND (member, number) IN (SELECT * FROM unnest(%s::text[], %s::text[])))
+"""
+
 DELETE_TRANSITIONS: LiteralString = """
     DELETE FROM aeo_transition
     WHERE member = %(member)s AND number = %(number)s AND transaction <> ALL (%(kept)s)
@@ -91,17 +100,18 @@ DELETE_UNLISTED: LiteralString = """
 UPSERT_ANSWER: LiteralString = """
     INSERT INTO aeo_answer (
         member, number, types, roles, consent, valid_from, valid_until, standing, since,
-        eligible, reason, arrangements, as_of, listing, tags, withheld)
+        eligible, reason, arrangements, as_of, listing, tags, withheld, epoch)
     VALUES (
         %(member)s, %(number)s, %(types)s, %(roles)s, %(consent)s, %(valid_from)s, %(valid_until)s,
         %(standing)s, %(since)s, %(eligible)s, %(reason)s, %(arrangements)s, %(as_of)s, %(listing)s,
-        %(tags)s, %(withheld)s)
+        %(tags)s, %(withheld)s, %(epoch)s)
     ON CONFLICT (member, number) DO UPDATE SET
         types = excluded.types, roles = excluded.roles, consent = excluded.consent,
         valid_from = excluded.valid_from, valid_until = excluded.valid_until,
         standing = excluded.standing, since = excluded.since, eligible = excluded.eligible,
         reason = excluded.reason, arrangements = excluded.arrangements, as_of = excluded.as_of,
-        listing = excluded.listing, tags = excluded.tags, withheld = excluded.withheld
+        listing = excluded.listing, tags = excluded.tags, withheld = excluded.withheld,
+        epoch = excluded.epoch
 """
 
 UPSERT_AUTHORIZATION: LiteralString = """

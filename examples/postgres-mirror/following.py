@@ -55,6 +55,8 @@ class FeedMirror(ABC):
 
     def __init__(self, client: Client) -> None:
         self.client = client
+        self.epoch = 0
+        """The epoch of the page that is being stored."""
 
     @abstractmethod
     def store(self, connection: Connection, items: list[FeedItem], listing: int, as_of: datetime) -> None:
@@ -87,6 +89,7 @@ class FeedMirror(ABC):
     def _apply(self, connection: Connection, page: FeedPage, listing: int) -> int:
         """Stores a page with its cursor; returns the number of the listing."""
         check_channel(connection, page)
+        self.epoch = page.epoch
         as_of = page.cut_off.now if page.cut_off else page.time
         for kind, items in groupby(page.items, type):
             if kind is Reset:

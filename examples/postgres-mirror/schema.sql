@@ -90,6 +90,8 @@ CREATE TABLE IF NOT EXISTS aeo_answer (
 -- The lookup tags of the operator and of its aliases; NULL until the feed has sent the row again.
 ALTER TABLE aeo_answer ADD COLUMN IF NOT EXISTS tags text[];
 CREATE INDEX IF NOT EXISTS aeo_answer_tags ON aeo_answer USING gin (tags);
+-- The number of recoveries when the authorization's transitions were read.
+ALTER TABLE aeo_answer ADD COLUMN IF NOT EXISTS epoch integer NOT NULL DEFAULT 0;
 -- Whether your member withholds the operator's benefits, whatever the status. An earlier database lacks the values, so it
 -- drops its cursor, and the feed lists every authorization again.
 DO $$ BEGIN

@@ -5,8 +5,8 @@
 
 Prints each event once, as one line of JSON. SECRET is the secret that `precinto webhook add` printed.
 A production receiver follows the same steps, in this order: verify the signature over the raw body,
-refuse old deliveries, process the event, store the event's id with the result, and only then respond
-with 2xx. Events arrive in order and at least once, so the receiver skips duplicates.
+refuse old deliveries, process the event, store the event's epoch and id with the result, and only then
+respond with 2xx. Events arrive in order and at least once, so the receiver skips duplicates.
 
 With --mail-to, the receiver of a webhook of the feed also sends each urgent finding by e-mail, and later
 its retraction. The message goes unencrypted to a mail relay, so it names no firm and only links to the
@@ -49,10 +49,10 @@ def is_authentic(secret: str, headers: Message, body: bytes) -> bool:
     return any(hmac.compare_digest(expected, signature) for signature in signatures)
 
 
-def position(event: dict[str, str]) -> tuple[int, int]:
-    """Returns the event's block height and index, which define the order of events."""
+def position(event: dict[str, Any]) -> tuple[int, int, int]:
+    """Returns the event's epoch, block height and index, which define the order of events."""
     height, index = event["id"].split("-")
-    return int(height), int(index)
+    return event.get("epoch", 0), int(height), int(index)
 
 
 def header_text(text: str) -> str:
@@ -114,7 +114,7 @@ class Receiver(BaseHTTPRequestHandler):
 
     secret = ""
     mailer: Mailer | None = None
-    last_position = (0, -1)
+    last_position = (0, 0, -1)
 
     def do_POST(self) -> None:
         length = int(self.headers.get("content-length", 0))
@@ -128,6 +128,10 @@ class Receiver(BaseHTTPRequestHandler):
             # The node was offline for too long and missed events. Read them from another node, or compare
             # your data with the node's current lists.
             print(json.dumps({"missed": delivery["missed"]}), flush=True)
+        if "cut" in delivery:
+            # A recovery has discarded the events of earlier epochs from this position on. Have an officer
+            # review what you did with them. The new events use the same ids, with a higher epoch.
+            print(json.dumps({"cut": delivery["cut"]}), flush=True)
         for item in delivery.get("items", []):
             # A page of the feed: store each item by its key, or delete the key. A repetition does no harm.
             print(json.dumps(item), flush=True)

@@ -240,6 +240,25 @@ def test_a_history_from_another_node_must_match_the_feed(
             assert refusal.value.retry is Retry.LATER
 
 
+def test_a_new_epoch_replaces_a_history_of_the_same_length(
+    ledger: Network, postgres: Postgres, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.syspath_prepend(HERE)
+    with ledger.client(1) as uruguay, psycopg.connect(postgres.url) as connection:
+        connection.execute((HERE / "schema.sql").read_bytes())
+        mirror = import_module("authorizations").Authorizations(uruguay)
+        items = (it for page in uruguay.feed(types=["authorization"]) for it in page.items)
+        item = next(it for it in items if isinstance(it, AuthorizationItem))
+        mirror.store(connection, [item], 1, datetime.now(UTC))
+        key = [item.authorization.number]
+        connection.execute("UPDATE aeo_transition SET reference = 'discarded' WHERE number = %s", key)
+        query = "SELECT bool_or(reference = 'discarded') FROM aeo_transition WHERE number = %s"
+        for mirror.epoch, is_kept in ((0, True), (1, False)):
+            mirror.store(connection, [item], 1, datetime.now(UTC))
+            assert connection.execute(query, key).fetchone() == (is_kept,)
+        connection.rollback()
+
+
 def test_what_no_waiting_mends_ends_it(ledger: Network, postgres: Postgres) -> None:
     first = Mirror(ledger, 2, postgres.url)
     try:

@@ -11,7 +11,14 @@ import { Dialog } from "../ui/forms";
 import { Frame } from "./Frame";
 import { LoginPage, Login } from "./Login";
 
-async function loadSession(): Promise<{ session: Session; height: number } | null> {
+/** A session, with the ledger's position at the login. */
+interface Start {
+  session: Session;
+  height: number;
+  epoch: number;
+}
+
+async function loadSession(): Promise<Start | null> {
   try {
     const account = await ok(api.GET("/v1/session"));
     const [status, { members }] = await Promise.all([ok(api.GET("/v1/status")), ok(api.GET("/v1/members"))]);
@@ -20,6 +27,7 @@ async function loadSession(): Promise<{ session: Session; height: number } | nul
     return {
       session: { account, members, formerMembers: [], hasAnyRole, member: status.member, genesis: status.channel },
       height: status.height,
+      epoch: status.epoch,
     };
   } catch (error) {
     if (error instanceof ApiError && error.code === "unauthorized") return null;
@@ -49,7 +57,7 @@ function useCurrentMembers(session: Session): Session {
   return useMemo(() => ({ ...session, members, formerMembers: former ?? [] }), [session, members, former]);
 }
 
-function LoggedIn({ session: sessionAtLogin, height }: { session: Session; height: number }): ReactElement {
+function LoggedIn({ session: sessionAtLogin, height, epoch }: Start): ReactElement {
   const t = useText("shell");
   const session = useCurrentMembers(sessionAtLogin);
   const [isExpired, setExpired] = useState(false);
@@ -63,6 +71,8 @@ function LoggedIn({ session: sessionAtLogin, height }: { session: Session; heigh
   function resume(name: string): void {
     // Reload if a different person has logged in, so that they cannot see the previous user's pages.
     if (name !== session.account.name) return location.reload();
+    // A recovery ends every session, and the shown data may be from the blocks that it has discarded.
+    void api.GET("/v1/status").then(({ data }) => data && data.epoch !== epoch && location.reload());
     setExpired(false);
     void queries.invalidateQueries({ predicate: ({ state }) => state.status === "error" });
   }

@@ -38,20 +38,33 @@ def save_cursor(cursor: str, file: Path) -> None:
     os.replace(temporary, file)
 
 
+def follow(client: Client, file: Path) -> None:
+    """Handles the suspensions after the stored cursor, and starts again at the cut of a recovery."""
+    after = file.read_text() if file.exists() else None
+    since = None if after else 0
+    while True:
+        try:
+            for event in client.events(after=after, since=since, topic="aeo.suspended"):
+                handle_suspension(event)
+                save_cursor(event.cursor, file)
+        except PrecintoError as error:
+            if error.resume is None:
+                raise
+            after = None
+            since = int(error.resume.partition("-")[0])
+            # A national system would have an officer review these suspensions.
+            print(f"a recovery has discarded the suspensions from block {since} on", flush=True)
+
+
 def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(description="Follow suspensions of authorizations.")
     parser.add_argument("--node", required=True)
     parser.add_argument("--token-file", required=True)
     parser.add_argument("--cursor-file", required=True, type=Path)
     args = parser.parse_args(arguments)
-    file: Path = args.cursor_file
-    after = file.read_text() if file.exists() else None
-    since = None if after else 0
     try:
         with Client.from_token_file(args.node, args.token_file) as client:
-            for event in client.events(after=after, since=since, topic="aeo.suspended"):
-                handle_suspension(event)
-                save_cursor(event.cursor, file)
+            follow(client, args.cursor_file)
     except PrecintoError as error:
         print(f"error: {error}", file=sys.stderr)
         return 1

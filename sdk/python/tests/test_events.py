@@ -188,3 +188,29 @@ def test_a_stream_outlasts_a_restart_of_its_node_and_loses_nothing(network) -> N
 def test_there_is_one_place_to_begin() -> None:
     with pytest.raises(ValueError, match="not both"):
         follow(after="1-0", since=0)
+
+
+def test_a_position_carries_its_epoch_and_a_cut_names_where_to_resume() -> None:
+    later = message(7).replace(b'{"', b'{"epoch": 1, "', 1)
+    problem = {"code": "ledger-cut", "detail": "cut", "hint": "resume"}
+    script = [
+        httpx.Response(200, stream=Cut(later), headers={"precinto-epoch": "1"}),
+        httpx.Response(409, json=problem, headers={"precinto-resume": "6-0"}),
+        httpx.Response(409, json=problem),
+    ]
+    asked = []
+
+    def node(request: httpx.Request) -> httpx.Response:
+        asked.append((request.headers["last-event-id"], request.headers["precinto-epoch"]))
+        return script.pop(0)
+
+    retries = Retries(attempts=3, first_pause=0.001, longest_pause=0.002)
+    client = Client("http://node", "t", retries=retries, http=httpx.MockTransport(node))
+    events = client.events(after="2-0")
+    cursor = next(events).cursor
+    with pytest.raises(PrecintoError) as cut:
+        next(events)
+    assert (cursor, cut.value.resume) == ("7-0@1", "6-0")
+    with pytest.raises(PrecintoError):
+        next(client.events(after=cursor))
+    assert asked == [("2-0", "0"), ("7-0", "1"), ("7-0", "1")]

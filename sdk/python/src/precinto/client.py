@@ -340,7 +340,8 @@ class Client:
         The stream starts after the cursor `after`, or at the block of height `since` (0 for all events), or
         else at the next block. It reconnects and resumes automatically, and raises `PrecintoError` if the
         node refuses or stays unreachable. To handle each event exactly once, store its cursor in the same
-        database transaction as its effects.
+        database transaction as its effects. If a recovery has discarded events that you have handled, the
+        error is `ledger-cut`: undo the events from its `resume` on, and continue at that height.
 
         After a failure, the stream gives up only when it has used all attempts of the client's `Retries`,
         and `reconnect_for` seconds have passed (`math.inf`: never). The default of `reconnect_for` is 300

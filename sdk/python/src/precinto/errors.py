@@ -85,6 +85,8 @@ class PrecintoError(Exception):
         """Whether the request might still have taken effect. Check that before repeating a command."""
         self.remedy = remedy
         """For the error `bad-file`, the import option that `hint` recommends."""
+        self.resume: str | None = None
+        """For the error `ledger-cut` of `Client.events`, the first position, `HEIGHT-0`, to read again."""
 
     def __reduce__(self) -> tuple[object, ...]:
         # Skip the constructor: by default, unpickling would call it with the message as its only argument.

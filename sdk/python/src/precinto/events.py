@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -43,11 +43,16 @@ class Event:
     """An alias that was declared or retired."""
     mra: Mra | None
     """An arrangement that was proposed, accepted or left."""
+    epoch: int = 0
+    """Number of recoveries before the block."""
 
     @property
     def cursor(self) -> str:
-        """The event's position. With `after=event.cursor`, a stream resumes after this event."""
-        return f"{self.height}-{self.index}"
+        """The event's position: `HEIGHT-INDEX`, followed by `@EPOCH` after a recovery.
+
+        With `after=event.cursor`, a stream resumes after this event.
+        """
+        return f"{self.height}-{self.index}" + (f"@{self.epoch}" if self.epoch else "")
 
     @property
     def value(self) -> object:
@@ -75,7 +80,9 @@ def follow(
     while True:
         try:
             query = {"contract": contract, "topic": topic, "from": position.start_from}
-            with transport.stream("v1", "events", query=query, headers=position.headers()) as chunks:
+            with transport.stream(
+                "v1", "events", query=query, headers=position.headers(), on_open=position.read_epoch
+            ) as chunks:
                 parser = Parser()
                 for chunk in chunks:
                     failures = 0
@@ -103,12 +110,19 @@ class _StreamPosition:
     """The position of a stream."""
 
     def __init__(self, after: str | None, since: int | None) -> None:
-        self.last_message_id = after
+        self.last_message_id, _, epoch = (after or "").partition("@")
         """Id of the last message, which takes precedence over `start_from`."""
         self.start_from = None if since is None else str(since)
+        self.epoch = epoch or ("0" if after else "")
+        """The epoch to which the position belongs; empty if it is unknown."""
 
     def headers(self) -> dict[str, str]:
-        return {"last-event-id": self.last_message_id} if self.last_message_id else {}
+        headers = {"last-event-id": self.last_message_id, "precinto-epoch": self.epoch}
+        return {name: value for name, value in headers.items() if value}
+
+    def read_epoch(self, headers: Mapping[str, str]) -> None:
+        """Adopts the epoch of a node that has accepted the position."""
+        self.epoch = headers.get("precinto-epoch", self.epoch)
 
     def advance(self, message: Message) -> Event | None:
         """Moves past a message, and returns its event; `None` if the message has only a position."""
@@ -116,7 +130,7 @@ class _StreamPosition:
         try:
             if message.kind == "closed":
                 self.start_from = json.loads(data)["resume"]
-                self.last_message_id = None
+                self.last_message_id = ""
                 return None
             self.last_message_id = message.id or self.last_message_id
             return read(Event, json.loads(data)) if data else None

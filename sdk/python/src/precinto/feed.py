@@ -170,6 +170,8 @@ class FeedPage:
     incomplete: tuple[str, ...] = ()
     """The owners of the records that this node lacks. Another node of your member might have the records.
     """
+    epoch: int = 0
+    """Number of recoveries so far."""
 
 
 def pages(

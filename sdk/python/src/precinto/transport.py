@@ -299,9 +299,13 @@ class Transport:
 
     @contextmanager
     def stream(
-        self, *path: str, query: Query | None = None, headers: Mapping[str, str] | None = None
+        self,
+        *path: str,
+        query: Query | None = None,
+        headers: Mapping[str, str] | None = None,
+        on_open: Callable[[Mapping[str, str]], None] | None = None,
     ) -> Iterator[Iterator[bytes]]:
-        """Opens an event stream, and yields an iterator over its bytes as they arrive."""
+        """Opens an event stream, and yields an iterator over its bytes. `on_open` gets its headers."""
         # Disable compression: a proxy would delay the events, and `iter_raw` does not decompress them.
         request_headers = {"accept": "text/event-stream", "accept-encoding": "identity", **(headers or {})}
         with (
@@ -312,8 +316,12 @@ class Transport:
         ):
             if not response.is_success:
                 response.read()
-                raise _response_error(response)
+                error = _response_error(response)
+                error.resume = response.headers.get("precinto-resume")
+                raise error
             _warn_of_outage(response)
+            if on_open:
+                on_open(response.headers)
             yield response.iter_raw()
 
 
