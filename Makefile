@@ -26,7 +26,7 @@ run: ## build the node and run the development network until Ctrl-C (RELEASE=1 f
 package: ## build the Debian package, the archive, the Python wheel and the list of dependencies into dist/ (BINARY=path skips the build)
 	@scripts/package.sh
 
-deployment-test: ## test the package and the archive in dist/ on containers, following docs/operating/DEPLOYMENT.md (needs root)
+deployment-test: ## test the package and the archive in dist/ on containers, following DEPLOYMENT.md and LOST-NODES.md (needs root)
 	@tests/deployment/run.sh
 
 plain-test: ## follow the README as an ordinary user in a minimal Debian (DEBIAN=12 or 13, COLD=1, STAGES="rust"; needs root)

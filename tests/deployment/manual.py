@@ -1,4 +1,4 @@
-"""Reads the steps of DEPLOYMENT.md, and those that restore a vault, and performs them on a machine."""
+"""Reads the steps of DEPLOYMENT.md, of LOST-NODES.md and of a vault's restore, and performs them."""
 
 import re
 from pathlib import Path
@@ -8,12 +8,19 @@ from machine import Machine
 PAGES = Path(__file__).parents[2] / "docs/operating"
 PASSWORD = "a long password for ana"
 VAULT = "Restoring a vault"
+SUCCESSOR = "Creating a successor"
+REPLACING = "Replacing a node"
+NETWORK = "Recovering a network"
+CHANNEL = "Recovering an additional channel"
+FINISHING = "Finishing"
+AFTER = "After a recovery"
 
 
 class Manual:
     def __init__(self):
         steps = re.findall(r"^## (\d+)\. (.*?)(?=^## )", (PAGES / "DEPLOYMENT.md").read_text(), re.M | re.S)
         steps += re.findall(rf"^### ({VAULT})(.*?)(?=^## )", (PAGES / "RECOVERY.md").read_text(), re.M | re.S)
+        steps += re.findall(r"^##+ (.*?)$(.*?)(?=^##|\Z)", (PAGES / "LOST-NODES.md").read_text(), re.M | re.S)
         self.blocks = {
             (step, number): block
             for step, text in steps

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Tests the package and the archive of `make package` on Debian containers. Needs root.
 #
-#   run.sh [archive] [image] [story]    only the named tests; story follows docs/operating/DEPLOYMENT.md
-#   DIST=directory                      where the files are; default: dist
+#   run.sh [archive] [image] [story] [recovery]    only the named tests; the last two follow the manual
+#   DIST=directory                                 where the files are; default: dist
 set -euo pipefail
 fail() {
   echo "deployment: $*" >&2
@@ -12,7 +12,7 @@ dist="${DIST:+$(realpath -m "$DIST")}"
 cd "$(dirname "$0")/../.."
 dist="${dist:-$PWD/dist}"
 [ "$(id -u)" -eq 0 ] || fail "containers need root: run with sudo"
-[ $# -gt 0 ] || set -- archive image story
+[ $# -gt 0 ] || set -- archive image story recovery
 package="$(compgen -G "$dist/precinto_*.deb")" || fail "there is no package in $dist: run make package"
 archive="$(compgen -G "$dist/precinto-*.tar.gz")" || fail "there is no archive in $dist: run make package"
 (cd "$dist" && sha256sum --check --quiet SHA256SUMS)
@@ -43,13 +43,13 @@ for test in "$@"; do
     # The image's build installs packages, so this test creates its network namespace later.
     unshare --mount python3 -B tests/deployment/image.py "$archive" "$systems/debian-12-slim"
     ;;
-  story)
+  story | recovery)
     # The package's dependencies are only downloaded, because the containers have no route to a mirror.
     cp "$package" "$systems/debian-12/package.deb"
     chroot "$systems/debian-12" sh -c 'apt-get -qq update && apt-get -qq install --download-only /package.deb age'
     rm "$systems/debian-12/package.deb"
-    unshare --net --mount python3 -B tests/deployment/story.py "$package" "$archive" "$systems"
+    unshare --net --mount python3 -B "tests/deployment/$test.py" "$package" "$archive" "$systems"
     ;;
-  *) fail "unknown test $test; expected one of: archive, image, story" ;;
+  *) fail "unknown test $test; expected one of: archive, image, story, recovery" ;;
   esac
 done

@@ -15,7 +15,7 @@ from pathlib import Path
 from backups import Backups
 from keys import check_changed_credential, check_protected, check_repetition, expect_problems
 from machine import BRIDGE, Machine, create_bridge, eventually, run
-from manual import VAULT, Manual, enter
+from manual import AFTER, CHANNEL, FINISHING, NETWORK, REPLACING, SUCCESSOR, VAULT, Manual, enter
 
 EXPLORER = Path(__file__).parents[2] / "explorer"
 MEMBERS = {"uy": "uy-dna", "br": "br-rfb", "pe": "pe-sunat"}
@@ -102,6 +102,12 @@ class World:
         )
         self.stack.callback(provider.terminate)
         assert any("is running" in line for line in provider.stdout)
+
+    def start(self, command: list, output: Path) -> None:
+        """Runs a program on the members' network until the test ends."""
+        process = subprocess.Popen(command, stdout=self.stack.enter_context(output.open("w")))
+        self.stack.enter_context(process)
+        self.stack.callback(process.terminate)
 
     def machine(self, country: str, disk: str, host: int | None = None) -> Machine:
         system, software = ("debian-13", self.archive) if country == "br" else ("debian-12", self.package)
@@ -218,37 +224,54 @@ def restore_vaults(manual: Manual, machine: Machine, backup: Path, backup_key: P
     check_protected(machine)
 
 
+def create_successor(
+    world: World, manual: Manual, office: Machine, lost: tuple[str, Path], own: dict[str, str]
+) -> Machine:
+    """Restores a member's backup, whose encryption key lies beside it. Returns the new host."""
+    country, backup = lost
+    machine = world.machine(country, f"{country}-new")
+    shutil.copy(backup.with_name(f"node-{number(country)}-2026.secret"), machine.path("/media/offline"))
+    manual.follow(1, 2 if country == "br" else 1, machine)
+    manual.follow(3, 2, machine)
+    for file in (backup, *office.path(f"/home/{country}").glob("backup.*")):
+        shutil.copy(file, machine.path("/root"))
+    manual.follow(SUCCESSOR, 1, machine, own)
+    manual.follow(SUCCESSOR, 2, machine, own)
+    return machine
+
+
+def finish(manual: Manual, machine: Machine, node: int, own: dict[str, str]) -> None:
+    """Takes the last steps after a loss, and checks the backups that they start."""
+    manual.follow(FINISHING, 1, machine, own)
+
+    def has_history() -> None:
+        for channel in ("main", "drugs"):
+            status = json.loads(machine.shell(f"precinto --channel {channel} --json status", "precinto"))
+            assert status["history_from"].get(str(node)) == 0, status
+
+    eventually(has_history)
+    manual.follow(FINISHING, 2, machine, own)
+    Backups(machine, node).check_first()
+    assert not machine.path(f"{HOME}/backup.key").exists() and not machine.path("/root/backup.key").exists()
+
+
 def restore_node(world: World, manual: Manual, office: Machine, partner: Machine, backup: Path) -> Machine:
     """Replaces Uruguay's node from a backup, whose key lies beside it. Returns the new host."""
-    home = office.path("/home/uy")
-    manual.follow(11, 1, partner)
-    machine = world.machine("uy", "uy-new")
-    shutil.copy(backup.with_name("node-1-2026.secret"), machine.path("/media/offline"))
-    manual.follow(1, 1, machine)
-    manual.follow(3, 2, machine)
-    manual.follow(2, 2, machine, {"node-1-2026": "node-5-2027"})
-    hand(machine, backup, home / "backup.key", home / "backup.pub")
-    manual.follow(11, 2, machine)
+    machine = create_successor(world, manual, office, ("uy", backup), {})
+    manual.follow(REPLACING, 1, partner)
     partner_ca = Path(shutil.copy(world.work / "br/ca.pem", world.work / "partner-ca.pem"))
     carry(office, "uy", partner_ca, partner.path(f"{HOME}/partner.token"))
-
-    def register(directory: str, options: dict[str, str]) -> None:
-        carry(office, "uy", machine.path(f"{directory}/replace-node.cbor"))
-        manual.follow(11, 3, office, options, "uy")
-        shutil.copy(home / "nodes.cbor", machine.path("/root"))
-
-    register(f"{HOME}/network/nodes/5", {})
-    manual.follow(11, 4, machine)
-    manual.follow(11, 5, office, user="uy")
-    channel = f"{HOME}/network/nodes/5/channels/drugs"
-    in_channel = {"--url": "--channel drugs --url"}
-    register(channel, in_channel)
-    machine.shell(f"install -o precinto -m 600 nodes.cbor {channel}/ && systemctl restart precinto@5")
-    eventually(lambda: enter(LOGIN, machine))
-    manual.follow(11, 5, office, in_channel, "uy")
+    in_channel = {"--url": "--channel drugs --url", "nodes/5": "nodes/5/channels/drugs", "enable --now": "restart"}
+    for options in ({}, in_channel):
+        manual.follow(REPLACING, 2, machine, options)
+        carry(office, "uy", machine.path("/root/replace-node.cbor"))
+        manual.follow(REPLACING, 3, office, options, "uy")
+        shutil.copy(office.path("/home/uy/nodes.cbor"), machine.path("/root"))
+        manual.follow(REPLACING, 4, machine, options)
+        manual.follow(REPLACING, 5, office, options, "uy")
+    finish(manual, machine, 5, {})
     check_channel_records(machine)
     check_protected(machine)
-    manual.follow(11, 6, machine)
     return machine
 
 
@@ -302,8 +325,8 @@ def check_training(machine: Machine) -> None:
     machine.shell("precinto model show unit/1", "precinto")
 
 
-def story(world: World) -> None:
-    manual = Manual()
+def install(world: World, manual: Manual) -> tuple[dict[str, Machine], Machine]:
+    """Follows the steps 1 to 6 on three servers. Returns the servers and the office."""
     machines = {country: world.machine(country, country) for country in MEMBERS}
     uruguay, brazil, peru = machines.values()
 
@@ -315,12 +338,19 @@ def story(world: World) -> None:
     manual.follow(1, 1, uruguay)
     manual.follow(1, 2, brazil)
     manual.follow(1, 1, peru)
-    check_demo(peru)
     office = world.machine("uy", "office", 9)
     manual.follow(1, 1, office)
     found(manual, machines, office)
     everywhere((3, 1), (3, 2), (3, 3), (4, 1), (4, 2), (5, 1))
     everywhere((5, 2), (6, 1))
+    return machines, office
+
+
+def story(world: World) -> None:
+    manual = Manual()
+    machines, office = install(world, manual)
+    uruguay, brazil, peru = machines.values()
+    check_demo(office)
     check_renewal(world, manual, uruguay)
     for machine in machines.values():
         check_protected(machine)
@@ -384,7 +414,6 @@ def story(world: World) -> None:
     uruguay.destroy()
 
     uruguay = restore_node(world, manual, office, brazil, backup)
-    Backups(uruguay, 5).check_first()
 
     assert {it: exported(uruguay, it) for it in own} == own
     for scan in own["reference-data"]:
@@ -404,7 +433,9 @@ def story(world: World) -> None:
     assert Backups(peru, 3).files()
     assert peru.path(f"{HOME}/network/nodes/3/node.toml").exists()
     eventually(lambda: uruguay.shell("precinto agreement suspend controls", "precinto"), 30)
-    assert not manual.unused, f"blocks of the manual that were not followed: {sorted(manual.unused)}"
+    # recovery.py follows these sections.
+    skipped = sorted(it for it in manual.unused if it[0] not in (NETWORK, CHANNEL, AFTER))
+    assert not skipped, f"blocks of the manual that were not followed: {skipped}"
 
 
 if __name__ == "__main__":
