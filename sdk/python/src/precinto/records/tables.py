@@ -30,7 +30,7 @@ _INTEGERS = re.compile(
 )
 """Fields that are integers in the schemas of records."""
 
-_BOOLEANS = re.compile(r"columns/\d+/key")
+_BOOLEANS = re.compile(r"columns/\d+/key|open_finding")
 """Fields that are booleans in the schemas of records. All remaining fields are text."""
 
 _DECIMALS = re.compile(
