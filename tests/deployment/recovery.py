@@ -152,7 +152,7 @@ def recover_channel(manual: Manual, machines: dict[str, Machine], office: Machin
     geneses = {}
     for country, machine in machines.items():
         commands = manual.commands(CHANNEL, 1, own_values(country))
-        output = "".join(enter(it, machine) for it in commands[: 4 if country in SUCCESSORS else 3])
+        output = "".join(enter(it, machine) for it in commands[: 5 if country in SUCCESSORS else 4])
         heights[country] = int(output.split("ends with block ")[1].split()[0])
         (genesis,) = machine.path(HOME).glob("network/nodes/*/channels/drugs/genesis.cbor")
         geneses[country] = Path(shutil.copy(genesis, machine.path("/root/drugs-genesis.cbor")))

@@ -132,7 +132,7 @@ codes! {
         "Send the list to every member of the channel, whose officers repeat their transactions. Then acknowledge the problem";
     WebhookCut, "webhook-cut", Critical,
         "A webhook may have delivered events that a recovery has discarded. A receiver that does not read the field `epoch` ignores the new events, because they have the same ids",
-        "Make each listed receiver forget the events from the named position on. Then acknowledge the problem, and the node delivers again from that position";
+        "If a listed receiver does not read the epoch, make it forget the events from the named position on. Then acknowledge the problem, and the node delivers again from that position";
     ChannelStopped, "channel-stopped", Critical,
         "An additional channel failed to start, or has a problem that stops its service",
         "Run `precinto status` with `--channel`. After a failed start, fix the cause and restart the node";

@@ -32,7 +32,7 @@ pub fn newer_backup_warning(dir: &Path, cut: &Checkpoint) -> Option<String> {
     let last_block =
         ChannelDirectory::new(&config.data).open_archive(&cut.genesis).ok()?.head().ok()??.block;
     (last_block.log_size > cut.size).then(|| format!(
-        "the backup of node {} continues beyond the cut, up to block {}, so the recovery loses those blocks",
+        "the backup from which node {} was restored continues beyond the cut, up to block {}, so the recovery loses those blocks",
         config.node, last_block.height
     ))
 }

@@ -18,6 +18,7 @@ pub(crate) struct EventData {
     /// Number of recoveries before the block. Epochs can use the same heights, so store the epoch
     /// with each position. Absent for a received record.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     epoch: Option<u32>,
     /// Ledger time of the block, Unix time in milliseconds.
     time_ms: u64,

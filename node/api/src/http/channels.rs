@@ -57,6 +57,12 @@ impl Shared {
             })
             .collect()
     }
+
+    /// Returns the name of this channel, unless it is `main`.
+    pub(crate) fn additional_name(&self) -> Option<String> {
+        let genesis = Some(Ok(self.node.channel()));
+        self.channels.borrow().iter().find(|it| *it.1 == genesis).map(|it| it.0.clone())
+    }
 }
 
 /// The HTTP APIs of a node's channels.

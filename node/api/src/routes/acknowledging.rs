@@ -30,8 +30,8 @@ pub(crate) async fn acknowledge(
     caller.require(Role::Admin)?;
     let Some(code) = Code::from_name(&name).filter(|it| it.needs_acknowledgement()) else {
         let names = Code::ALL.iter().filter(|it| it.needs_acknowledgement());
-        let names = Vec::from_iter(names.map(|it| it.kind().name)).join(" or ");
-        let rule = format!("must be {names}; every other problem ends with its cause");
+        let names = Vec::from_iter(names.map(|it| it.kind().name)).join(", ");
+        let rule = format!("most problems end with their cause, so this must be one of {names}");
         return Err(ApiError::parameter("code", rule));
     };
     let Some(detail) = detect_without_ledger(&state).remove(&code) else {

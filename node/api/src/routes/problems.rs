@@ -58,12 +58,8 @@ impl NodeProblem {
         kind: Code,
         channel: Option<&str>,
         detail: String,
-        mut commands: Vec<String>,
+        commands: Vec<String>,
     ) -> NodeProblem {
-        if kind.needs_acknowledgement() {
-            let option = channel.map(|name| format!(" --channel {name}")).unwrap_or_default();
-            commands.push(format!("precinto{option} node acknowledge {}", kind.kind().name));
-        }
         NodeProblem {
             kind,
             code: kind.kind().name,
@@ -210,6 +206,11 @@ pub(super) async fn detect_all(app: &AppState) -> Vec<NodeProblem> {
             Vec::new(),
         ));
     }
+    for problem in problems.iter_mut().filter(|it| it.kind.needs_acknowledgement()) {
+        let channel = problem.channel.clone().or_else(|| app.additional_name());
+        let option = channel.map(|name| format!(" --channel {name}")).unwrap_or_default();
+        problem.commands.push(format!("precinto{option} node acknowledge {}", problem.code));
+    }
     problems.sort_by_key(|it| it.kind);
     problems
 }
@@ -220,7 +221,7 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
     let mut add = |code, channel: Option<&str>, detail, commands| {
         problems.push(NodeProblem::new(code, channel, detail, commands))
     };
-    if let Some((detail, commands)) = unfinished_upgrade(app, app).await? {
+    if let Some((detail, commands)) = unfinished_upgrade(app).await? {
         add(Code::UpgradeUnfinished, None, detail, commands);
     }
     let previewer = Previewer { app, channel: app, shows_cited: false };
@@ -275,7 +276,7 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
             let mut channel_problems = detect_without_ledger(&channel);
             // All channels share one audit trail, so `main` has already listed this problem.
             channel_problems.remove(&Code::AuditUnavailable);
-            if let Some((detail, commands)) = unfinished_upgrade(app, &channel).await? {
+            if let Some((detail, commands)) = unfinished_upgrade(&channel).await? {
                 add(Code::UpgradeUnfinished, channel_name, detail, commands);
             }
             let previewer = Previewer { channel: &channel, ..previewer };
@@ -309,14 +310,9 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
 
 /// Describes the upgrade steps that `channel` still needs to reach this node's release, and returns
 /// the commands for those steps. Returns `None` if the channel is up to date.
-async fn unfinished_upgrade(
-    app: &AppState,
-    channel: &Shared,
-) -> Result<Option<(String, Vec<String>)>, ApiError> {
+async fn unfinished_upgrade(channel: &Shared) -> Result<Option<(String, Vec<String>)>, ApiError> {
     let state = channel.governance.state().await?;
     let upgrade = Upgrade::find(channel, &state).await?;
-    let name = app.additional_channels().into_iter().find_map(|(name, additional)| {
-        (additional?.node.channel() == channel.node.channel()).then_some(name)
-    });
+    let name = channel.additional_name();
     Ok(upgrade.detail().map(|detail| (detail, upgrade.commands(name.as_deref()))))
 }

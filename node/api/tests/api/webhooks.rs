@@ -454,6 +454,11 @@ async fn after_a_recovery_the_new_events_arrive_and_an_acknowledgement_repeats_t
     let listed = problem().await.unwrap();
     assert!(listed["detail"].as_str().unwrap().contains("from 121-0 on"), "{listed}");
     assert_eq!(listed["commands"], json!(["precinto node acknowledge webhook-cut"]));
+    // In an additional channel, that command would acknowledge the problem of `main`.
+    api.channels.send_replace([("drugs".into(), Some(Ok(CHANNEL)))].into());
+    let command = "precinto --channel drugs node acknowledge webhook-cut";
+    assert_eq!(problem().await.unwrap()["commands"], json!([command]));
+    api.channels.send_replace([].into());
 
     let acknowledge = async |code: &str| {
         api.post_as(ADMIN, &format!("/v1/problems/{code}/acknowledge"), json!({})).await

@@ -305,8 +305,12 @@ async fn replace(
     let dir_name = dir.display();
     if !dir.join(NODE_FILE).exists() {
         let epoch_note = if epoch > 0 { format!(" and {EPOCH_FILE}") } else { String::new() };
+        let place = match channel {
+            MAIN_CHANNEL => String::new(),
+            _ => format!("channels/{channel} in "),
+        };
         output::notice(format_args!(
-            "note: before node {new} starts, copy {CONTACTS_FILE}{epoch_note} from {dir_name} to the node's directory"
+            "note: before node {new} starts, copy {CONTACTS_FILE}{epoch_note} from {dir_name} to {place}the node's directory"
         ));
     }
     let (start, channel_option) = match channel {

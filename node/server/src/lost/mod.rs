@@ -31,8 +31,8 @@ pub fn write_list(directory: &Path, epoch: u64, loss: &Loss) -> anyhow::Result<O
     let list = list_file(directory, epoch);
     if loss.transactions.is_empty() && loss.unknown_blocks == 0 {
         // A statement that the members have abandoned may have left a list.
-        remove(&list)?;
-        remove(&list.with_extension(UNACKNOWLEDGED))?;
+        remove(directory, &list)?;
+        remove(directory, &list.with_extension(UNACKNOWLEDGED))?;
         return Ok(None);
     }
     let (summary, text) = words::describe(epoch, loss);
@@ -59,13 +59,13 @@ pub(crate) fn problem(directory: &Path) -> io::Result<Option<String>> {
 
 /// Acknowledges all lists, which stay in the directory.
 pub(crate) fn acknowledge(directory: &Path) -> io::Result<()> {
-    markers(directory)?.iter().try_for_each(|marker| remove(marker))
+    markers(directory)?.iter().try_for_each(|marker| remove(directory, marker))
 }
 
-fn remove(file: &Path) -> io::Result<()> {
+fn remove(directory: &Path, file: &Path) -> io::Result<()> {
     match fs::remove_file(file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        removed => removed.and_then(|()| files::sync_parent(file)),
+        removed => removed.and_then(|()| fs::File::open(directory)?.sync_all()),
     }
 }
 

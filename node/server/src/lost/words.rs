@@ -2,7 +2,10 @@
 
 use precinto_core::cuts::{Loss, LostTransaction};
 use precinto_protocol::{
-    aeo::{Alias, Date, Mra, PendingAction, Transition, withholding::Withholding},
+    aeo::{
+        Action, Alias, Authorization, Date, Mra, PendingAction, Transition,
+        withholding::Withholding,
+    },
     agreements::{Agreement, erasure::erased_record},
     cbor,
     documents::DocumentChange,
@@ -12,10 +15,11 @@ use precinto_protocol::{
 use precinto_records::{NOTARIZED_TYPES, contract, decode_version};
 
 /// The events, besides all withdrawals, whose loss gives a benefit or an access back.
-const URGENT_TOPICS: [&str; 15] = [
+const URGENT_TOPICS: [&str; 16] = [
     "aeo.alias-retired",
     "aeo.annulled",
     "aeo.mra-left",
+    "aeo.proposed",
     "aeo.revoked",
     "aeo.suspended",
     "aeo.withheld",
@@ -35,27 +39,38 @@ const URGENT_TOPICS: [&str; 15] = [
 enum Section {
     Urgent,
     Other,
+    Declared,
     Rejected,
 }
 
-const HEADINGS: [(Section, &str); 3] = [
+const HEADINGS: [(Section, &str); 4] = [
     (
         Section::Urgent,
-        "Repeat these first: suspensions, revocations, withholdings, erasures, ended agreements \
-         and changes of keys",
+        "Repeat these first: suspensions, revocations, withholdings, withdrawn consents, erasures, \
+         ended agreements and changes of keys",
     ),
     (Section::Other, "Other transactions"),
+    (Section::Declared, "The nodes' declarations of erasure, which no officer repeats"),
     (Section::Rejected, "Rejected transactions, which had no effect"),
 ];
 
 fn section(transaction: &LostTransaction) -> Section {
-    let is_urgent =
-        |it: &Event| it.topic.ends_with(".withdrawn") || URGENT_TOPICS.contains(&&*it.topic);
+    let is_declaration =
+        |it: &Event| it.contract == "agreements" && it.topic.ends_with("destroyed");
     match transaction.record.as_ref().map(|it| &it.outcome) {
         Some(Outcome::Rejected { .. }) => Section::Rejected,
         _ if transaction.events.iter().any(is_urgent) => Section::Urgent,
+        _ if transaction.events.iter().any(is_declaration) => Section::Declared,
         _ => Section::Other,
     }
+}
+
+fn is_urgent(event: &Event) -> bool {
+    if event.topic == "aeo.amended" {
+        let transition = cbor::decode::<Transition>(&event.payload);
+        return transition.is_ok_and(|it| !it.authorization.terms.consent);
+    }
+    event.topic.ends_with(".withdrawn") || URGENT_TOPICS.contains(&&*event.topic)
 }
 
 /// Returns the summary and the whole list. The summary names no operator and no record, because
@@ -72,7 +87,7 @@ pub(super) fn describe(epoch: u64, loss: &Loss) -> (String, String) {
         summary += &format!(". The content of {} blocks is unknown", loss.unknown_blocks);
     }
     let mut text = format!(
-        "T{}.\nEach member repeats its own transactions, in the order of their times (UTC).\n",
+        "T{}.\nEach member repeats its own transactions, section by section. All times are UTC.\n",
         &summary[1..]
     );
     for (wanted, heading) in HEADINGS {
@@ -150,8 +165,12 @@ fn subject_and_reason(event: &Event) -> Option<(String, Option<String>)> {
         }
         ("aeo", _) => {
             let transition: Transition = cbor::decode(payload).ok()?;
-            let reason =
-                transition.class.map(|it| with_reference(it.to_string(), &transition.reference));
+            let reason = match transition.action {
+                Action::Certify | Action::Amend => Some(terms(&transition.authorization)),
+                _ => {
+                    transition.class.map(|it| with_reference(it.to_string(), &transition.reference))
+                }
+            };
             (format!("authorization {}", transition.authorization.number), reason)
         }
         ("agreements", _) => {
@@ -166,9 +185,26 @@ fn subject_and_reason(event: &Event) -> Option<(String, Option<String>)> {
     })
 }
 
+/// Describes the terms that an officer must enter again.
+fn terms(Authorization { valid_from, terms, .. }: &Authorization) -> String {
+    let identifier = terms.identifier.iter().map(|it| format!("{} {}", it.scheme, it.value));
+    let types = terms.types.iter().map(ToString::to_string);
+    let roles = terms.roles.iter().map(ToString::to_string);
+    let mut parts = Vec::from_iter(identifier.chain(types).chain(roles));
+    parts.push(format!("from {valid_from}"));
+    parts.extend(terms.valid_until.map(|it| format!("until {it}")));
+    parts.push(if terms.consent { "with consent" } else { "without consent" }.into());
+    parts.join(", ")
+}
+
 #[cfg(test)]
 mod tests {
-    use precinto_protocol::{hash::Hash, transaction::TransactionId};
+    use precinto_protocol::{
+        aeo::{AeoStatus, AeoType, Person, SupplyChainRole, Terms},
+        hash::Hash,
+        identity::KeyId,
+        transaction::TransactionId,
+    };
 
     use super::*;
 
@@ -198,5 +234,45 @@ mod tests {
             Vec::from_iter(effects.map(|it| it.0)),
             ["seals: withdrawn", "a call of seals.fit", "seals: broken\u{fffd}"]
         );
+    }
+
+    #[test]
+    fn an_amendment_shows_its_terms_and_is_urgent_without_consent() {
+        let amendment = |consent| {
+            let terms = Terms {
+                types: vec![AeoType::ALL[0]],
+                roles: vec![SupplyChainRole::ALL[0]],
+                valid_until: None,
+                consent,
+                identifier: None,
+                record: None,
+            };
+            let authorization = Authorization {
+                operator: Hash::ZERO,
+                member: "uy-dna".into(),
+                number: "UY-4".into(),
+                valid_from: Date::of_ms(0),
+                terms,
+                status: AeoStatus::Valid,
+                effective_ms: 0,
+                recorded_ms: 0,
+                terms_ms: 0,
+            };
+            let transition = Transition {
+                action: Action::Amend,
+                effective_ms: 0,
+                class: None,
+                reference: String::new(),
+                proposed_by: None,
+                by: Person { key_id: KeyId(Hash::ZERO), pseudonym: None },
+                authorization,
+            };
+            let payload = cbor::encode(&transition);
+            Event { contract: "aeo".into(), topic: "aeo.amended".into(), payload }
+        };
+        assert_eq!([true, false].map(|it| is_urgent(&amendment(it))), [false, true]);
+        let effect = effect(&amendment(false));
+        assert!(effect.starts_with("authorization UY-4: amended (AEO"), "{effect}");
+        assert!(effect.ends_with("from 1970-01-01, without consent)"), "{effect}");
     }
 }

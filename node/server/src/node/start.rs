@@ -34,7 +34,10 @@ pub(super) fn this_node(
     let id = config.node;
     let registered = nodes.iter().find(|node| node.id == id).or(contacts.node(id));
     let node = registered.with_context(|| {
-        format!("node {id} is not registered: its member's admin must run `precinto node replace`")
+        format!(
+            "node {id} is not registered: its member's admin must run `precinto node replace`. If the channel \
+             has lost half of its voters or more, its members must recover it instead"
+        )
     })?;
     if let Some(at_ms) = node.retired_ms {
         anyhow::bail!(

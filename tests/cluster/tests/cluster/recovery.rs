@@ -105,7 +105,7 @@ async fn the_losses_are_listed_until_they_are_acknowledged(
     let first = list.lines().find(|line| line.starts_with("  ")).unwrap();
     let id = suspension["id"].as_str().unwrap();
     let expected =
-        format!("br-rfb: authorization N-BEYOND: suspended (security) [transaction {id}]");
+        format!("br-rfb: authorization N-STRUCK: suspended (security) [transaction {id}]");
     assert!(first.ends_with(&expected) && list.contains("BEYOND: certified"), "{list}");
 
     let node = network.node(4).url();
@@ -116,7 +116,7 @@ async fn the_losses_are_listed_until_they_are_acknowledged(
     };
     at_successor("officer", &certify("NEW"));
     at_successor("officer", "aeo suspend N-NEW --reason security");
-    receiver.await_numbers(&["N-BEYOND", "N-NEW"]).await;
+    receiver.await_numbers(&["N-STRUCK", "N-NEW"]).await;
     crate::absence::whole_history(network, 4).await;
     let mut expected = vec!["lost-transactions", "webhook-cut"];
     loop {
@@ -204,9 +204,10 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
     assert!(network.ended(1).await.success());
     network.leader_among(&[2, 3]).await;
     let beyond = shell(&network).json(BR, &certify("BEYOND"));
-    let suspension = shell(&network).json(BR, "aeo suspend N-BEYOND --reason security");
+    shell(&network).ok(BR, &certify("STRUCK"));
+    let suspension = shell(&network).json(BR, "aeo suspend N-STRUCK --reason security");
     shell(&network).ok(BR, &format!("node backup {BR}/nodes/2 --ledger --to {BR}.backup"));
-    receiver.await_numbers(&["N-BEYOND"]).await;
+    receiver.await_numbers(&["N-STRUCK"]).await;
     let audit = |network: &Network, node: u64| {
         let directory = network.node(node).directory().display();
         let source = format!("--from {directory} --genesis {UY}/genesis.cbor");

@@ -90,7 +90,7 @@ pub(super) fn decision(decision: &Decision, json: bool) {
     };
     line(&format!("Statement digest: {digest}"));
     line(&format!(
-        "Signed: {} ({} of {needed} required)",
+        "Signed: {} ({}; required: {needed})",
         join_members(&decision.signed),
         decision.signed.len()
     ));

@@ -1,5 +1,5 @@
-//! What a running node knows about the recoveries of its channel: their cuts, and the transactions
-//! that they discarded from the backup of which the node was restored.
+//! The recoveries of a running node's channel: their cuts, and the transactions that they discarded
+//! from the backup from which the node was restored.
 
 use std::{
     path::PathBuf,

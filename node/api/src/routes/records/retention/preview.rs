@@ -129,10 +129,8 @@ impl Previewer<'_> {
     pub(in crate::routes) async fn approved_periods(
         &self,
     ) -> Result<Vec<(String, String)>, ApiError> {
-        let is_this_channel = |other: &Shared| other.node.channel() == self.channel.node.channel();
-        let mut channels = self.app.additional_channels().into_iter();
-        let name = channels.find(|(_, other)| other.as_deref().is_some_and(is_this_channel));
-        let option = name.map(|(name, _)| format!("--channel {name} ")).unwrap_or_default();
+        let name = self.channel.additional_name();
+        let option = name.map(|name| format!("--channel {name} ")).unwrap_or_default();
         let mut descriptions = Vec::new();
         for record_type in EXPIRING_TYPES {
             let retention = self.channel.records.own_retention(record_type).await?;
