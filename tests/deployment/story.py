@@ -368,7 +368,11 @@ def story(world: World) -> None:
     own = {it: exported(uruguay, it) for it in ("control-result", "reference-data")}
     assert [len(it) for it in own.values()] == [RECORDS, 2]
     documents = [it["record"] for it in own["control-result"]]
-    assert [it["record"] for it in exported(brazil, "control-result")] == documents
+
+    def delivered() -> None:
+        assert [it["record"] for it in exported(brazil, "control-result")] == documents
+
+    eventually(delivered)
     assert exported(peru, "control-result") == []
     check_training(uruguay)
     check_training(brazil)

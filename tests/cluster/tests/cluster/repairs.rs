@@ -152,7 +152,7 @@ async fn all_nodes_are_lost(network: &mut Network) {
     shell(network).refused(
         UY,
         "root apply all.root later",
-        "backup of node 8 continues beyond the cut",
+        "node 8 was restored continues beyond the cut",
     );
     shell(network).refused(UY, &apply, "pass --archive");
     shell(network).refused(
