@@ -22,6 +22,8 @@ MEMBERS = {"uy": "uy-dna", "br": "br-rfb", "pe": "pe-sunat"}
 HOME = "/var/lib/precinto"
 LOGIN = "precinto login ana.perez"
 RECORDS = 400
+# The fields of a control result that an agreement withholds by default.
+WITHHELD = {"photos", "vehicles", "vessels", "seal_numbers", "transport_documents", "named_operators"}
 PERSON = {"sub": "u-1", "name": "luis", "password": "secret", "groups": ["customs-officers"]}
 
 
@@ -367,7 +369,7 @@ def story(world: World) -> None:
     uruguay.shell(scans, "precinto")
     own = {it: exported(uruguay, it) for it in ("control-result", "reference-data")}
     assert [len(it) for it in own.values()] == [RECORDS, 2]
-    documents = [it["record"] for it in own["control-result"]]
+    documents = [{k: v for k, v in it["record"].items() if k not in WITHHELD} for it in own["control-result"]]
 
     def delivered() -> None:
         assert [it["record"] for it in exported(brazil, "control-result")] == documents
