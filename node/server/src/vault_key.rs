@@ -73,7 +73,7 @@ impl VaultKey {
     /// # Errors
     /// If there is no key, the key belongs to another vault, or the vault is damaged.
     pub fn open_read_only(&self, directory: &Path) -> anyhow::Result<Option<Vault>> {
-        if fs::read_dir(directory).map_or(true, |mut it| it.next().is_none()) {
+        if is_absent(directory)? {
             return Ok(None);
         }
         let open = |key: Zeroizing<[u8; 32]>| anyhow::Ok(Vault::open_read_only(directory, &key)?);
@@ -113,7 +113,7 @@ impl VaultKey {
             }
         }
         ensure!(
-            fs::read_dir(directory).map_or(true, |mut it| it.next().is_none()),
+            is_absent(directory)?,
             "{} is missing or does not open the vault: if the key was rotated just now, repeat the command",
             files[0].display()
         );
@@ -174,9 +174,8 @@ impl VaultKey {
                 // The node stopped in the middle of a rotation.
                 fs::rename(&previous_file, &file)?;
             } else {
-                let is_empty = fs::read_dir(vault).map_or(true, |mut it| it.next().is_none());
                 ensure!(
-                    is_empty || self.find_previous_key(vault)?.is_some(),
+                    is_absent(vault)? || self.find_previous_key(vault)?.is_some(),
                     "the vault key is missing: restore {}, or move {} elsewhere to start with an empty vault",
                     file.display(),
                     vault.display()
@@ -225,6 +224,15 @@ fn remove(file: &Path) -> anyhow::Result<()> {
     }
 }
 
+/// Whether no vault has been created in `directory`. An unreadable directory may hold one.
+fn is_absent(directory: &Path) -> anyhow::Result<bool> {
+    match fs::read_dir(directory) {
+        Ok(mut entries) => Ok(entries.next().is_none()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(true),
+        Err(error) => Err(error).with_context(|| format!("cannot read {}", directory.display())),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -243,6 +251,16 @@ mod tests {
             secrets: Secrets::default(),
         };
         (node, key, vault)
+    }
+
+    #[test]
+    fn an_unreadable_vault_is_not_taken_for_an_absent_one() {
+        let (_node, key, directory) = fixture("file");
+        assert!(key.open_read_only(&directory).unwrap().is_none());
+        // Permissions do not stop root, but a file is unreadable as a directory for everybody.
+        fs::write(&directory, "").unwrap();
+        assert!(key.open_read_only(&directory).is_err());
+        assert!(key.open(&directory).is_err() && !key.keys.join(FILE).exists());
     }
 
     #[test]
