@@ -40,11 +40,9 @@ updates:
       npm:
         patterns: ["*"]
     ignore:
-      # Both packages support Node.js 18. Many major releases drop it, and Playwright drops it in a minor release.
-      - dependency-name: "*"
+      # The types describe the oldest supported Node.js.
+      - dependency-name: "@types/node"
         update-types: [version-update:semver-major]
-      - dependency-name: playwright-core
-        update-types: [version-update:semver-minor]
 
   - package-ecosystem: pip
     directories: [/sdk/python, /tests/security]

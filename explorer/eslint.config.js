@@ -1,6 +1,7 @@
 import { dirname, join, relative, sep } from "node:path";
 import { fileURLToPath, URL } from "node:url";
 import js from "@eslint/js";
+import { defineConfig } from "eslint/config";
 import hooks from "eslint-plugin-react-hooks";
 import typescript from "typescript-eslint";
 
@@ -54,11 +55,11 @@ const oneVariable = {
   },
 };
 
-export default typescript.config(
+export default defineConfig(
   { ignores: ["dist", "src/api/schema.d.ts"] },
   js.configs.recommended,
   typescript.configs.strict,
-  hooks.configs["recommended-latest"],
+  hooks.configs.flat.recommended,
   {
     files: ["src/**/*.{ts,tsx}"],
     rules: { "precinto/section-imports": "error" },
@@ -70,6 +71,10 @@ export default typescript.config(
       "precinto/one-variable": "error",
       "@typescript-eslint/no-unused-vars": ["error", { ignoreRestSiblings: true }],
       "react-hooks/exhaustive-deps": "error",
+      // These rules state the preconditions of React Compiler, which the build does not use.
+      "react-hooks/purity": "off",
+      "react-hooks/refs": "off",
+      "react-hooks/static-components": "off",
       "no-restricted-imports": [
         "error",
         { patterns: [{ regex: "sdk/typescript", message: 'Import from "precinto".' }] },

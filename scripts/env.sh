@@ -10,7 +10,8 @@ mkdir -p "$PRECINTO_CONTRACTS"
 
 # Programs that scripts/setup.sh installs for the checks.
 export PRECINTO_TOOLS="${XDG_CACHE_HOME:-$HOME/.cache}/precinto/tools"
-export PATH="$PATH:$PRECINTO_TOOLS/bin"
+# Its Node.js comes first, because the script installs one only if the system's is too old.
+export PATH="$PRECINTO_TOOLS/node/bin:$PATH:$PRECINTO_TOOLS/bin"
 
 # Test networks reserve gigabytes of disk space, which a /tmp in memory lacks. Debian 13 and Fedora have such a /tmp.
 if [ -z "${TMPDIR:-}" ] && [ "$(stat --file-system --format=%T /tmp 2>/dev/null)" = tmpfs ]; then
@@ -39,7 +40,7 @@ fi
 precinto_clone="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 built_from="$precinto_clone $(readlink -f "${ROCKSDB_LIB_DIR:-}/librocksdb.so")"
 if [ "$(cat "$CARGO_TARGET_DIR/clone" 2>/dev/null)" != "$built_from" ]; then
-  find "$CARGO_TARGET_DIR" -type d -path '*/.fingerprint/precinto-*' -prune -exec rm -rf {} +
+  find "$CARGO_TARGET_DIR" -type d -path '*/build/precinto*/fingerprint' -prune -exec rm -rf {} +
   printf '%s\n' "$built_from" >"$CARGO_TARGET_DIR/clone"
 fi
 

@@ -10,9 +10,8 @@ runs="$CARGO_TARGET_DIR/mutant-runs"
 # The mutants get their own build directory. It starts with the dependencies that `make test` has compiled.
 mkdir -p "$runs/target"
 ln -sfn "$PRECINTO_CONTRACTS" "$runs/target/contracts"
-if [ ! -d "$runs/target/debug" ] && [ -d "$CARGO_TARGET_DIR/debug/deps" ]; then
-  (cd "$CARGO_TARGET_DIR" && tar -c --format=posix --exclude='*precinto*' debug/{.fingerprint,build} debug/deps/*.{d,rlib,rmeta,so}) |
-    tar -x -C "$runs/target"
+if [ ! -d "$runs/target/debug" ] && [ -d "$CARGO_TARGET_DIR/debug/build" ]; then
+  (cd "$CARGO_TARGET_DIR" && tar -c --format=posix --exclude='*precinto*' debug/build) | tar -x -C "$runs/target"
 fi
 # A failing property need not find its smallest case.
 export PROPTEST_MAX_SHRINK_ITERS=0

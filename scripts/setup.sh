@@ -153,6 +153,23 @@ install_cargo_deny() {
   fi
 }
 
+# No stable release of Debian or Ubuntu has a recent Node.js. Without conda-forge, the old npm fetches the package
+# node-linux-ARCH, which repackages the official binary.
+install_node() {
+  local prefix="$PRECINTO_TOOLS/node"
+  say "installing Node.js $OLDEST_NODE into $prefix"
+  rm -rf "$prefix"
+  mkdir -p "$prefix/bin"
+  if have micromamba && micromamba create -qy -p "$prefix/conda" -c conda-forge "nodejs=$OLDEST_NODE"; then
+    # The environment's other programs, such as openssl, must not replace the system's.
+    ln -s ../conda/bin/{node,npm,npx} "$prefix/bin/"
+  elif npm install --prefix "$prefix" --ignore-scripts --no-audit --no-fund --loglevel=error \
+    "node-linux-$(node --print process.arch)@$OLDEST_NODE" npm@11; then
+    ln -s ../node_modules/.bin/{node,npm,npx} "$prefix/bin/"
+  fi
+  hash -r
+}
+
 # The version determines the set of mutants. Versions 26 and 27 add mutants of struct fields that ignore the filters, so
 # a draw could not select among them.
 install_cargo_mutants() {
@@ -266,6 +283,7 @@ main() {
     [ ${#missing[@]} -eq 0 ] || explain "${missing[@]}"
     [ -n "${ROCKSDB_LIB_DIR:-}" ] || say "$SLOW_ROCKSDB"
   fi
+  is_at_least "$(node_version)" $OLDEST_NODE || install_node
   check_version Node.js "$(node_version)" $OLDEST_NODE https://nodejs.org
   [ $needs_python = no ] || check_version Python "$(python_version)" $OLDEST_PYTHON https://www.python.org
 }

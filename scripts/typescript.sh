@@ -5,6 +5,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 scripts/setup.sh typescript
+# shellcheck source=scripts/env.sh
+. scripts/env.sh
 # shellcheck source=scripts/npm.sh
 . scripts/npm.sh
 install_packages sdk/typescript

@@ -1,12 +1,11 @@
 # Sourced by the scripts that check or install the tools of the build.
 # shellcheck shell=bash disable=SC2034 # The sourcing scripts use the values.
 
-# The oldest versions that setup.sh accepts. Rust's is `rust-version` in Cargo.toml. CI tests with Debian 12's Python and
-# Ubuntu 24.04's Node.js.
-readonly OLDEST_RUST=1.95 OLDEST_PYTHON=3.11.2 OLDEST_NODE=18.19
+# The oldest versions that setup.sh accepts. Rust's is `rust-version` in Cargo.toml. CI tests with Debian 12's Python.
+readonly OLDEST_RUST=1.100 OLDEST_PYTHON=3.11.2 OLDEST_NODE=26
 
 # The compiler of the released contracts, as build-contracts.sh names it. A module's hash depends on its compiler.
-readonly RELEASE_COMPILER="rustup's rustc 1.95.0"
+readonly RELEASE_COMPILER="rustup's rustc 1.100.1"
 
 # is_at_least VERSION OLDEST
 is_at_least() { printf '%s\n' "$2" "$1" | sort --check=quiet --version-sort; }

@@ -19,13 +19,16 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # The chaos tests create namespaces, and the tests end many processes.
       options: --privileged --init
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: rustup component add clippy rustfmt
       - run: .ci/run
@@ -36,11 +39,14 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     # RELEASE_COMPILER in scripts/versions.sh names this image's compiler.
-    container: rust:1.95.0-bookworm
+    container: rust:1.100.1-bookworm
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make package
       - uses: actions/upload-artifact@v7

@@ -2,8 +2,7 @@
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import GithubSlugger from "github-slugger";
-import MarkdownIt from "markdown-it";
-import type Token from "markdown-it/lib/token.mjs";
+import MarkdownIt, { type Token } from "markdown-it";
 import { servedPath } from "../src/text/manual";
 
 export interface Page {
@@ -48,7 +47,7 @@ export function readPage(source: string, served: string[]): Page {
   let row = "";
 
   function rewriteLink(open: Token, rest: Token[]): void {
-    const [link = "", anchor] = (open.attrGet("href") ?? "").split("#");
+    const [link = "", anchor] = String(open.attrGet("href") ?? "").split("#");
     const end = rest.findIndex((it) => it.type === "link_close");
     if (!link || link.includes(":")) return;
     const path = resolve(link);

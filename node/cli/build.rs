@@ -130,7 +130,9 @@ fn rerun_if_changed(path: &Path) {
 fn build_all(root: &Path, target: &Path, contracts: &[String]) -> Result<()> {
     for tool in ["bash", "node", "npm"] {
         Command::new(tool).arg("--version").output().map_err(|error| {
-            format!("failed to run {tool}: {error}. The build needs bash, npm and Node.js 18.19 or newer")
+            format!(
+                "failed to run {tool}: {error}. The build needs bash, npm and Node.js 26 or newer"
+            )
         })?;
     }
     let scripts = [("scripts/build-contracts.sh", contracts), ("scripts/build-explorer.sh", &[])];

@@ -2,10 +2,12 @@
 #   docker build --file ops/docker/Dockerfile --build-arg PRECINTO_COMMIT="$(git rev-parse --short HEAD)" --tag precinto .
 # Run it with the network directory (precinto network init) as a volume owned by user 10001:
 #   docker run --volume /srv/precinto:/network --publish 7701:7701 precinto /network/nodes/1
-FROM rust:1.95-slim-bookworm AS build
+FROM rust:1.100-slim-bookworm AS build
 # scripts/env.sh is for bash.
 SHELL ["/bin/bash", "-euo", "pipefail", "-c"]
 WORKDIR /precinto
+COPY --from=node:26-bookworm-slim /usr/local/bin /usr/local/bin
+COPY --from=node:26-bookworm-slim /usr/local/lib/node_modules /usr/local/lib/node_modules
 # What the build needs is listed once, in scripts/setup.sh; it installs what is missing.
 COPY scripts scripts
 RUN scripts/setup.sh package

@@ -17,6 +17,8 @@ package="$(compgen -G "$dist/precinto_*.deb")" || fail "there is no package in $
 archive="$(compgen -G "$dist/precinto-*.tar.gz")" || fail "there is no archive in $dist: run make package"
 (cd "$dist" && sha256sum --check --quiet SHA256SUMS)
 scripts/setup.sh python typescript containers deployment
+# shellcheck source=scripts/env.sh
+. scripts/env.sh
 # shellcheck source=scripts/npm.sh
 . scripts/npm.sh
 install_packages explorer

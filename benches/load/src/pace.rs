@@ -68,7 +68,7 @@ impl Pace {
             Pace::Until(end) => (Instant::now() < *end).then_some(Turn::Now),
             Pace::Requests(left) => {
                 let less = |left: u64| left.checked_sub(1);
-                let taken = left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, less);
+                let taken = left.try_update(Ordering::Relaxed, Ordering::Relaxed, less);
                 taken.is_ok().then_some(Turn::Now)
             }
             Pace::Open(slots) => slots.take().await.map(Turn::Due),
@@ -121,6 +121,8 @@ impl Slots {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[tokio::test]
@@ -140,7 +142,7 @@ mod tests {
         let last = due[49];
         assert_eq!((last - first).as_micros(), 49_000);
         assert!(first >= began && began.elapsed() >= Duration::from_millis(49));
-        assert!(matches!(pace, Pace::Open(_)));
+        assert_matches!(pace, Pace::Open(_));
     }
 
     #[tokio::test]

@@ -196,8 +196,7 @@ fn module(name: &str) -> Vec<u8> {
     })
 }
 
-/// Returns Cargo's target directory, from the environment or from the running binary's path
-/// (`<target>/<profile>/precinto-cost` or `<target>/<profile>/deps/<bench>`).
+/// Returns Cargo's target directory, from the environment or from the running binary's path.
 fn target_dir() -> PathBuf {
     if let Some(dir) = env::var_os("CARGO_TARGET_DIR") {
         return dir.into();

@@ -85,14 +85,14 @@ pub fn module(name: &str) -> Vec<u8> {
     })
 }
 
-/// Returns Cargo's target directory, from the environment or from the path of the running test
-/// (`<target>/debug/deps/<test>`).
+/// Returns Cargo's target directory, from the environment or from the path of the running test.
 fn target_dir() -> PathBuf {
     if let Some(dir) = env::var_os("CARGO_TARGET_DIR") {
         return dir.into();
     }
     let test = env::current_exe().expect("cannot determine the path of the test binary");
-    test.ancestors().nth(3).expect("a test runs in <target>/<profile>/deps").into()
+    let built = test.ancestors().find(|dir| dir.join("contracts").is_dir());
+    built.expect("the contracts are not built; run scripts/build-contracts.sh").into()
 }
 
 /// Runs the WebAssembly module with the given name. The module is compiled once per test process.

@@ -1,6 +1,6 @@
 /** Hashes and uploads files in chunks, because a file may be larger than memory. */
-import { sha256 } from "@noble/hashes/sha2";
-import { bytesToHex } from "@noble/hashes/utils";
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex } from "@noble/hashes/utils.js";
 import { api, ok } from "./client";
 
 /** The size of a chunk in the API. A shorter chunk is the last one. */

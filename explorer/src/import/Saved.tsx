@@ -90,11 +90,11 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
       queries.setQueryData(queryKey, list);
       return list.mappings;
     } catch (error) {
-      if (error instanceof ApiError && error.code === "too-many-items") throw new Error(t("tooMany"));
+      if (error instanceof ApiError && error.code === "too-many-items") throw new Error(t("tooMany"), { cause: error });
       if (!(error instanceof ApiError && error.code === "not-newest")) throw error;
       const stored = (await query.refetch({ throwOnError: true })).data?.mappings.find((it) => it.name === name);
       setConflict(stored);
-      if (stored) throw new Error(t("unchanged"));
+      if (stored) throw new Error(t("unchanged"), { cause: error });
       // A colleague has deleted the mapping.
       return undefined;
     }

@@ -2,7 +2,7 @@
  * The printed version of the `Seal` component: what was verified and when, how to verify it again, and the proof as QR
  * codes.
  */
-import { sha256 } from "@noble/hashes/sha2";
+import { sha256 } from "@noble/hashes/sha2.js";
 import { isListProof, type Proven, shorten, toHex, toQrText, toQrTexts } from "precinto";
 import { type ReactElement, useEffect, useMemo } from "react";
 import { createPortal } from "react-dom";

@@ -188,6 +188,8 @@ impl Verifier<'_> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
     use precinto_protocol::{
         block::{BlockContent, BlockPlace},
@@ -261,7 +263,7 @@ mod tests {
         forged.signature[0] ^= 1;
         let refusal = BlockRefusal::Invalid(BlockError::BadSignature);
         assert_eq!(check_bytes(forged.encode(), 6), Err(refusal));
-        assert!(matches!(check_bytes(vec![0x80], 6), Err(BlockRefusal::Invalid(_))));
+        assert_matches!(check_bytes(vec![0x80], 6), Err(BlockRefusal::Invalid(_)));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Parsers that misbehave, in real child processes.
 #![allow(clippy::unwrap_used)]
 
-use std::{hint::black_box, path::Path, thread, time::Duration};
+use std::{assert_matches, hint::black_box, path::Path, thread, time::Duration};
 
 use precinto_decoder::{Child, Decoder, Entry, Failure, Job, Limits, Output, serve};
 use serde::{Deserialize, Serialize};
@@ -47,10 +47,10 @@ fn child() {
 fn each_limit_is_enforced_and_named() {
     let run = |parser, bytes| Child::start(ARGUMENTS, &parser, vec![7; bytes])?.read_bytes();
     assert_eq!(run(Parser::Echo, 1 << 20).unwrap(), vec![7; 1 << 20]);
-    assert!(matches!(run(Parser::Echo, (1 << 20) + 1), Err(Failure::Output(1))));
-    assert!(matches!(run(Parser::Allocate, 0), Err(Failure::Memory(64))));
-    assert!(matches!(run(Parser::Spin, 0), Err(Failure::Time(1))));
-    assert!(matches!(run(Parser::Panic, 0), Err(Failure::Crashed)));
+    assert_matches!(run(Parser::Echo, (1 << 20) + 1), Err(Failure::Output(1)));
+    assert_matches!(run(Parser::Allocate, 0), Err(Failure::Memory(64)));
+    assert_matches!(run(Parser::Spin, 0), Err(Failure::Time(1)));
+    assert_matches!(run(Parser::Panic, 0), Err(Failure::Crashed));
 }
 
 #[tokio::test]

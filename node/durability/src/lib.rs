@@ -150,6 +150,8 @@ impl Watermark {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use tempfile::TempDir;
 
     use super::*;
@@ -231,7 +233,7 @@ mod tests {
             assert!(fs::read(&path).unwrap() == bytes, "verify changed {name}");
             mark_damaged_headers(directory.path()).unwrap();
             let refusal = verify(directory.path());
-            assert!(matches!(refusal, Err(VerifyError::Lost(_) | VerifyError::Database(_))));
+            assert_matches!(refusal, Err(VerifyError::Lost(_) | VerifyError::Database(_)));
             fs::write(&path, intact).unwrap();
         }
     }
@@ -244,6 +246,6 @@ mod tests {
         let mut bytes = fs::read(&wal).unwrap();
         bytes[synced_length - 1] ^= 1;
         fs::write(&wal, bytes).unwrap();
-        assert!(matches!(verify(directory.path()), Err(VerifyError::Database(_))));
+        assert_matches!(verify(directory.path()), Err(VerifyError::Database(_)));
     }
 }

@@ -58,6 +58,7 @@ impl<const BITS: usize> Multiples<BITS> {
         let byte = |index: usize| scalar.as_bytes().get(index).map_or(0, |b| usize::from(*b));
         let radix = 1 << BITS;
         let mut carry = 0;
+        #[expect(clippy::chunks_exact_to_as_chunks, reason = "the size depends on a generic")]
         for (index, row) in self.0.chunks_exact(Self::COLUMNS).enumerate() {
             let bit = index * BITS;
             let window = (byte(bit / 8) | (byte(bit / 8 + 1) << 8)) >> (bit % 8);

@@ -21,7 +21,7 @@ impl FileKey {
     /// used as a vault key.
     pub fn new(secret: &[u8; 32]) -> FileKey {
         let key = Zeroizing::new(tagged("precinto/file-key", &[secret]).0);
-        FileKey(XChaCha20Poly1305::new(key.as_slice().into()))
+        FileKey(XChaCha20Poly1305::new((&*key).into()))
     }
 
     /// Whether the text of a file is encrypted.
@@ -65,8 +65,8 @@ impl FileKey {
 
     fn decrypt(&self, file_text: &str) -> Option<Zeroizing<String>> {
         let bytes = hex::decode(file_text.strip_prefix(ENCRYPTED_PREFIX)?.trim_end()).ok()?;
-        let (nonce, encrypted) = bytes.split_at_checked(NONCE_BYTES)?;
-        let text = self.0.decrypt(XNonce::from_slice(nonce), encrypted).ok()?;
+        let (nonce, encrypted) = bytes.split_first_chunk::<NONCE_BYTES>()?;
+        let text = self.0.decrypt(nonce.into(), encrypted).ok()?;
         String::from_utf8(text).ok().map(Zeroizing::new)
     }
 }
@@ -85,9 +85,9 @@ mod tests {
         let bytes = hex::decode(text.strip_prefix("precinto/encrypted/1 ").unwrap()).unwrap();
         let key = hex::decode("dc432aa6b640a395077ce9ae5fae1c2c522391a62ce01b23b49ec6d9ac437abb")
             .unwrap();
-        let cipher = XChaCha20Poly1305::new(key.as_slice().into());
+        let cipher = XChaCha20Poly1305::new_from_slice(&key).unwrap();
         assert_eq!(
-            cipher.decrypt(XNonce::from_slice(&bytes[..24]), &bytes[24..]).unwrap(),
+            cipher.decrypt(bytes[..24].try_into().unwrap(), &bytes[24..]).unwrap(),
             b"secret"
         );
     }

@@ -92,6 +92,8 @@ pub(crate) fn check_peers(
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn peer(node: NodeId, seed: u8) -> Peer {
@@ -107,10 +109,10 @@ mod tests {
         let error_for =
             |peers| check_peers(1, peers).map(|_| ()).expect_err("the peers must be refused");
         let shared_id = error_for(vec![peer(2, 2), peer(2, 3)]);
-        assert!(matches!(shared_id, NetworkError::Duplicate(2)));
+        assert_matches!(shared_id, NetworkError::Duplicate(2));
         let shared_key = error_for(vec![peer(2, 2), peer(3, 2)]);
-        assert!(matches!(shared_key, NetworkError::Duplicate(3)));
+        assert_matches!(shared_key, NetworkError::Duplicate(3));
         let invalid_key_peer = Peer { network_key: [0xff; 32], ..peer(4, 4) };
-        assert!(matches!(error_for(vec![invalid_key_peer]), NetworkError::InvalidKey(4)));
+        assert_matches!(error_for(vec![invalid_key_peer]), NetworkError::InvalidKey(4));
     }
 }

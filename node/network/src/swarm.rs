@@ -1,5 +1,7 @@
 //! The libp2p stack: TCP, noise, yamux, the allow-list, connection limits, and our streams.
 
+#![expect(unreachable_code, reason = "the derived behaviour converts events that cannot exist")]
+
 use std::{sync::Arc, time::Duration};
 
 use libp2p::{

@@ -117,6 +117,8 @@ pub(crate) async fn write_frame<W: AsyncWrite + Unpin>(
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
     use futures::{FutureExt, io::Cursor};
 
@@ -145,16 +147,13 @@ mod tests {
         let length = reader.read_length(10).await.expect("a frame");
         let body = reader.read_body(length).await.expect("the frame's body is complete");
         assert_eq!(Envelope::split(body), Some((envelope, Bytes::from_static(b"d"))));
-        assert!(matches!(reader.read_length(1).await, Err(ReadError::Closed)));
+        assert_matches!(reader.read_length(1).await, Err(ReadError::Closed));
     }
 
     #[tokio::test]
     async fn a_frame_above_the_limit_is_refused_before_it_is_read() {
         let mut reader = FrameReader::new(Cursor::new(vec![0, 1, 0, 1]));
-        assert!(matches!(
-            reader.read_length(1 << 16).await,
-            Err(ReadError::Oversized(0x0001_0001))
-        ));
+        assert_matches!(reader.read_length(1 << 16).await, Err(ReadError::Oversized(0x0001_0001)));
     }
 
     #[test]

@@ -6,6 +6,7 @@ mod conveyances;
 mod shapes;
 
 use std::{
+    assert_matches,
     collections::{BTreeMap, BTreeSet},
     fs,
     sync::LazyLock,
@@ -396,7 +397,7 @@ fn the_same_seed_writes_the_same_bytes() {
     assert_eq!(sha256(&content.each_ref().map(Vec::as_slice)).to_hex(), DIGEST);
 
     let again = write(options("uy-dna", 400, 3), folder.path());
-    assert!(matches!(again, Err(SampleError::NotEmpty(_))));
+    assert_matches!(again, Err(SampleError::NotEmpty(_)));
 }
 
 #[test]

@@ -50,11 +50,11 @@ pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Time in which the node must finish the copy.
-const FINISH_TIMEOUT: Duration = Duration::from_secs(10 * 60);
+const FINISH_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Maximum lifetime of a copy. The node does not declare any record destroyed while a copy exists,
 /// so this limits the delay that a backup can cause.
-const MAX_COPY_AGE: Duration = Duration::from_secs(24 * 60 * 60);
+const MAX_COPY_AGE: Duration = Duration::from_hours(24);
 
 /// Whether a copy, or a part of one, is in the vault's directory.
 pub(crate) fn exists(vault: &Vault) -> bool {

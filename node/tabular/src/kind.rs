@@ -107,7 +107,7 @@ pub(crate) fn unsupported_xml() -> Error {
 /// byte.
 fn detect_utf16(start: &[u8]) -> Option<&'static Encoding> {
     let count_zeros =
-        |offset: usize| start.chunks_exact(2).filter(|pair| pair[offset] == 0).count();
+        |offset: usize| start.as_chunks::<2>().0.iter().filter(|pair| pair[offset] == 0).count();
     let is_dominant = |count: usize, other_count: usize| {
         count > 1 && count * 16 > start.len() && count > other_count * 4
     };

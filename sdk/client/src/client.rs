@@ -479,6 +479,8 @@ pub(crate) async fn decode<T: DeserializeOwned>(response: Response) -> Result<T,
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -493,6 +495,6 @@ mod tests {
         for bad in ["", "node", "mailto:x@y", "http://"] {
             assert!(matches!(Client::new(bad, "t"), Err(ClientError::BaseUrl(_))), "{bad}");
         }
-        assert!(matches!(Client::new("http://n", "a\nb"), Err(ClientError::Token)));
+        assert_matches!(Client::new("http://n", "a\nb"), Err(ClientError::Token));
     }
 }

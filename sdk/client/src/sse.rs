@@ -70,6 +70,8 @@ impl Message {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     const STREAM: &[u8] =
@@ -95,6 +97,6 @@ mod tests {
     fn a_line_over_the_size_limit_is_refused() {
         let mut parser = Parser::default();
         let bytes = vec![b'x'; MAX_MESSAGE_BYTES + 1];
-        assert!(matches!(parser.push(&bytes), Err(ClientError::MessageTooLarge)));
+        assert_matches!(parser.push(&bytes), Err(ClientError::MessageTooLarge));
     }
 }

@@ -1,5 +1,5 @@
 /** Merges the listings of several verified files, to find the newest signed data (docs/assurance/FORMATS.md). */
-import { hexToBytes } from "@noble/hashes/utils";
+import { hexToBytes } from "@noble/hashes/utils.js";
 import { compare, toHex } from "../src/bytes.js";
 import { applyRemovals } from "../src/former.js";
 import type { Proven, ProvenListing, StateRecord, Trust } from "../src/index.js";

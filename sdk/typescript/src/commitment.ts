@@ -1,5 +1,5 @@
 /** Checks a document, or some of its fields, against a record's commitment on the ledger. */
-import { hmac } from "@noble/hashes/hmac";
+import { hmac } from "@noble/hashes/hmac.js";
 import { compare, concat, equal, sha256, tagged, uint, utf8 } from "./bytes.js";
 import { decode, encode, type CborReader, type Scalar } from "./cbor.js";
 import { MAX_FIELDS, readFields, fieldProblem } from "./document.js";

@@ -1,5 +1,5 @@
 /** Links an identifier to an operator, through the lookup key or the details that the issuer disclosed. */
-import { hmac } from "@noble/hashes/hmac";
+import { hmac } from "@noble/hashes/hmac.js";
 import type { Proven } from "./bundle.js";
 import { concat, equal, sha256, toHex, uint, utf8 } from "./bytes.js";
 import type { Disclosure } from "./commitment.js";

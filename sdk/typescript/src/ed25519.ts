@@ -1,5 +1,5 @@
-import { ed25519 } from "@noble/curves/ed25519";
-import { sha512 } from "@noble/hashes/sha2";
+import { ed25519 } from "@noble/curves/ed25519.js";
+import { sha512 } from "@noble/hashes/sha2.js";
 import { concat } from "./bytes.js";
 
 const { Point } = ed25519;

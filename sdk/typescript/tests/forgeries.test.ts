@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ed25519 } from "@noble/curves/ed25519";
+import { ed25519 } from "@noble/curves/ed25519.js";
 import { concat } from "../src/bytes.js";
 import { encode, CborReader } from "../src/cbor.js";
 import { readHead } from "../src/head.js";

@@ -1,7 +1,7 @@
 /** The parts that bundles are made of, against the other files of schemas/vectors. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ed25519 } from "@noble/curves/ed25519";
+import { ed25519 } from "@noble/curves/ed25519.js";
 import { concat, sha256, toHex, utf8 } from "../src/bytes.js";
 import { decode, encode } from "../src/cbor.js";
 import { isSigned, point } from "../src/ed25519.js";

@@ -1,6 +1,5 @@
 /** The report's descriptions of documents and transactions, and the order of its files. */
 import assert from "node:assert/strict";
-import { File as NodeFile } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { checkAll, toChosenFile, type Item } from "../page/files.js";
@@ -12,9 +11,6 @@ import { type Checked, describe, readTrust, verify, Words } from "../src/index.j
 import { documents } from "../src/issued.js";
 import { stateKey } from "../src/state.js";
 import { bundle, hex, type Json, vectors } from "./vectors.js";
-
-/** Node.js 18 has no global `File`. The class from `node:buffer` has all methods that the page uses. */
-const File = NodeFile as unknown as typeof globalThis.File;
 
 const w = new Words(JSON.parse(readFileSync(new URL("../src/locales/en.json", import.meta.url), "utf8")));
 const { bytes, trust } = bundle("no authorization");

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils";
+import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { readTrust, type Trust } from "../src/index.js";
 
 /** The directory of the vectors, relative to the compiled tests in `dist/tests`. */

@@ -13,8 +13,8 @@ use std::{
 use anyhow::{Result, ensure};
 use quote::{ToTokens, quote};
 use syn::{
-    Attribute, Fields, FnArg, ImplItem, Item, ItemImpl, Signature, Token, TraitItem, Type,
-    Visibility, punctuated::Punctuated,
+    Attribute, Fields, FnArg, ImplItem, Item, ItemImpl, PatType, ReceiverKind, Signature, Token,
+    TraitItem, Type, Visibility, punctuated::Punctuated,
 };
 
 use crate::modules::{ItemPath, Modules, attributes, child, imports, named};
@@ -230,7 +230,7 @@ fn implemented(block: &ItemImpl, hidden: Hidden) -> Vec<String> {
     if hidden.omits(&block.attrs) {
         return Vec::new();
     }
-    if let Some((_, name, _)) = &block.trait_ {
+    if let Some((name, _)) = &block.trait_ {
         // `impl<C> Encode<C>` is the same fact as `#[derive(Encode)]`.
         let name = text(name);
         let generic = name.split_once('<').filter(|_| !block.generics.params.is_empty());
@@ -250,13 +250,17 @@ fn implemented(block: &ItemImpl, hidden: Hidden) -> Vec<String> {
 
 /// Returns a function's signature without the names of its parameters.
 fn signature(signature: &Signature) -> String {
-    let Signature { asyncness, unsafety, generics, inputs, output, .. } = signature;
+    let Signature { asyncness, safety, generics, inputs, output, .. } = signature;
     let inputs = inputs.iter().map(|input| match input {
-        FnArg::Receiver(it) => &it.ty,
-        FnArg::Typed(it) => &it.ty,
+        FnArg::Receiver(it) => match &it.kind {
+            ReceiverKind::Reference(_, lifetime, mutable) => quote!(& #lifetime #mutable Self),
+            ReceiverKind::Typed(_, ty) => quote!(#ty),
+            _ => quote!(Self),
+        },
+        FnArg::Typed(PatType { ty, .. }) => quote!(#ty),
     });
     let bounds = &generics.where_clause;
-    format!(" {}", text(&quote!(#asyncness #unsafety fn #generics(#(#inputs),*) #output #bounds)))
+    format!(" {}", text(&quote!(#asyncness #safety fn #generics(#(#inputs),*) #output #bounds)))
 }
 
 fn has(attributes: &[Attribute], name: &str) -> bool {

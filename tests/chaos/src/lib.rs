@@ -40,7 +40,6 @@ mod trial;
 pub use trial::Trial;
 
 /// Prints a progress line.
-#[expect(clippy::print_stdout, reason = "a program that is watched")]
 pub fn print_progress(line: impl std::fmt::Display) {
     println!("chaos: {line}");
 }

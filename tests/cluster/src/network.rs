@@ -457,7 +457,6 @@ impl Drop for Network {
 }
 
 impl Network {
-    #[expect(clippy::print_stderr, reason = "what a failed test leaves to its reader")]
     fn report(&mut self) {
         let directory = self.directory.take().map(TempDir::keep);
         for (id, node) in &self.nodes {

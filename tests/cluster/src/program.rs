@@ -133,10 +133,10 @@ pub(crate) fn shared_modules() -> PathBuf {
 }
 
 /// Returns the directory of the binaries, such as `target/debug`. Test executables are in its
-/// `deps`.
+/// `build/PACKAGE/HASH/out`.
 fn build_directory() -> PathBuf {
     let own = std::env::current_exe().expect("a running program has a path");
     let directory = own.parent().expect("a program is in a directory");
-    let build = if directory.ends_with("deps") { directory.parent() } else { Some(directory) };
-    build.expect("`deps` is in a directory").to_owned()
+    let build = directory.ancestors().nth(3).filter(|it| it.ends_with("build"));
+    build.filter(|_| directory.ends_with("out")).and_then(Path::parent).unwrap_or(directory).into()
 }

@@ -4,7 +4,6 @@ use std::{env, fs::File, io::Write};
 
 /// Reports a skipped test in the file that `PRECINTO_SKIPS` names, from which `make test` prints
 /// its summary.
-#[expect(clippy::print_stderr, reason = "a skip must be visible without the summary too")]
 pub fn skip(test: &str, reason: &str) {
     eprintln!("SKIPPED {test}: {reason}");
     if let Some(path) = env::var_os("PRECINTO_SKIPS") {

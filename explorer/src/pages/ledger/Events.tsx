@@ -1,5 +1,5 @@
 /** A transaction's events, with links to what they concern. */
-import { hexToBytes } from "@noble/hashes/utils";
+import { hexToBytes } from "@noble/hashes/utils.js";
 import { cborToJson, eventSubject } from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";

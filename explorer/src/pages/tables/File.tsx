@@ -2,8 +2,8 @@
  * Downloads and previews the file of one version of a reference table. A download is checked against the digest on the
  * ledger.
  */
-import { sha256 } from "@noble/hashes/sha2";
-import { bytesToHex } from "@noble/hashes/utils";
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex } from "@noble/hashes/utils.js";
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ApiError, ok, type Schemas } from "../../api/client";

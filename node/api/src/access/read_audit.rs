@@ -28,7 +28,7 @@ use serde_json::{Value, json};
 use crate::{access::auth::Caller, error::ApiError, http::request_id::RequestId, state::AppState};
 
 /// After this much idle time, an account's next chunk request counts as a new read of the file.
-const FILE_READ_TIMEOUT: Duration = Duration::from_secs(10 * 60);
+const FILE_READ_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Maximum tracked reads, a few hundred bytes each. At the limit all are forgotten, so a read might
 /// be reported twice to the record's owner.

@@ -118,7 +118,7 @@ pub const MAX_SSO_LOGINS: usize = 16;
 pub const MAX_SSO_RESPONSE_BYTES: usize = 1024 * 1024;
 
 /// Time that a person may take to log in at the identity provider.
-pub const SSO_LOGIN_TIMEOUT: Duration = Duration::from_secs(10 * 60);
+pub const SSO_LOGIN_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Maximum open connections. Additional connections wait in the listener's backlog.
 pub const MAX_CONNECTIONS: usize = 2_048;

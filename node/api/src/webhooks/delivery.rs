@@ -38,10 +38,10 @@ const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
 /// Longest pause that a receiver can ask for with `Retry-After`.
-const LONGEST_REQUESTED_PAUSE: Duration = Duration::from_secs(60 * 60);
+const LONGEST_REQUESTED_PAUSE: Duration = Duration::from_hours(1);
 
 /// Longest wait for events that the node is still fetching. Newer events wait behind them.
-const HISTORY_TIMEOUT: Duration = Duration::from_secs(5 * 60);
+const HISTORY_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The receiver answered 410 Gone: it wants no more deliveries.
 pub(super) struct Gone;

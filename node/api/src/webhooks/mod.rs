@@ -45,7 +45,7 @@ const GONE_PROBLEM: &str = "disabled, because the receiver returned 410 Gone; re
                     or add it again from its next event";
 
 /// The node reports a failing receiver only after this time, which allows the receiver to restart.
-const FAILURE_GRACE_PERIOD: Duration = Duration::from_secs(3 * 60);
+const FAILURE_GRACE_PERIOD: Duration = Duration::from_mins(3);
 
 /// The member's webhooks in one channel. Dropping this value stops this node's deliveries.
 pub struct Webhooks(Arc<Tasks>);

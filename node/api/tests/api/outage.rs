@@ -59,7 +59,8 @@ async fn serve_to_cli(api: &mut Api) -> Server {
 
 /// Runs the binary of `make build`, and returns its exit code and its standard output.
 fn status(api: &Api, server: &Server, options: &[&str]) -> (i32, String) {
-    let binary = env::current_exe().unwrap().ancestors().nth(2).unwrap().join("precinto");
+    let test = env::current_exe().unwrap();
+    let binary = test.ancestors().map(|dir| dir.join("precinto")).find(|it| it.is_file()).unwrap();
     let output = Command::new(binary)
         .env_clear()
         .args(["--url", &format!("http://{}", server.address), "--token-file"])

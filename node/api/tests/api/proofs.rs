@@ -1,5 +1,7 @@
 //! Queries that return proof bundles instead of JSON.
 
+use std::assert_matches;
+
 use axum::http::{Method, header};
 use precinto_ports::ProofOf;
 use precinto_protocol::{
@@ -42,9 +44,7 @@ async fn an_operator_is_proven_with_its_whole_past() {
     let api = api();
     find(&api, vec![]);
     let answer = api.get(OPERATOR).await;
-    assert!(
-        matches!(question(&answer.body).subject, Subject::Operator { operator, .. } if operator.tag == tag())
-    );
+    assert_matches!(question(&answer.body).subject, Subject::Operator { operator, .. } if operator.tag == tag());
     assert_eq!(answer.headers[header::CONTENT_TYPE], "application/vnd.precinto.proof");
     let name = answer.headers[header::CONTENT_DISPOSITION].to_str().unwrap();
     assert_eq!(name, "attachment; filename=\"uy-rut-214033020011.precinto\"");

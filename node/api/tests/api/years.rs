@@ -132,7 +132,7 @@ impl Listed {
             }
             2..8 if is_running && self.status == "suspended" && self.until >= today => {
                 self.status = "valid";
-                self.since = Some(recent).filter(|_| days > 64);
+                self.since = (days > 64).then_some(recent);
             }
             8..16
                 if is_running

@@ -12,7 +12,7 @@ use tokio::time::sleep;
 use crate::output::{self, progress::Progress};
 
 /// Longest wait for an index.
-const LOAD_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+const LOAD_TIMEOUT: Duration = Duration::from_mins(30);
 
 /// Pause before a request is repeated, and between progress checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -1,5 +1,7 @@
 //! Tests that a replica drops invalid messages with an alarm, and never panics on them.
 
+use std::assert_matches;
+
 use precinto_consensus::{Alarm, Input, MessageRefusal, Output, RaftRole, Replica};
 use precinto_protocol::{
     block::{Block, BlockContent, BlockPlace},
@@ -175,7 +177,7 @@ fn a_leader_that_signs_two_blocks_for_one_place() {
     assert_eq!(single.alarms.pop(), Some(Alarm::TwoBlocks { from: 2, blocks }));
     // A block with an unknown signer is refused, but is not evidence against any node.
     single.receive(&append(vec![vec![1]], 9).0);
-    assert!(matches!(single.alarms.pop(), Some(Alarm::Block { from: 2, index: 3, .. })));
+    assert_matches!(single.alarms.pop(), Some(Alarm::Block { from: 2, index: 3, .. }));
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Tests that a replica starts only if its log and its ledger are consistent.
 
+use std::assert_matches;
+
 use precinto_consensus::{Applied, HardState, LogEntry, SnapshotMark, StartError, WriteTask};
 use precinto_protocol::hash::Hash;
 
@@ -44,9 +46,9 @@ fn commit_is_never_below_what_was_executed() {
 #[test]
 fn a_lost_or_replaced_log_is_refused() {
     let disk = disk(log(&[1, 1, 2], 1));
-    assert!(matches!(start(&disk, at(4, 2)), Err(StartError::LogLost { last_index: 3, known: 4 })));
-    assert!(matches!(start(&disk, at(3, 1)), Err(StartError::LogReplaced { index: 3, .. })));
-    assert!(matches!(start(&Disk::default(), at(1, 1)), Err(StartError::LogLost { .. })));
+    assert_matches!(start(&disk, at(4, 2)), Err(StartError::LogLost { last_index: 3, known: 4 }));
+    assert_matches!(start(&disk, at(3, 1)), Err(StartError::LogReplaced { index: 3, .. }));
+    assert_matches!(start(&Disk::default(), at(1, 1)), Err(StartError::LogLost { .. }));
 }
 
 #[test]
@@ -54,7 +56,7 @@ fn a_lost_ledger_is_refused() {
     let disk = disk(log(&[1, 1, 2], 3));
     disk.compact(SnapshotMark { index: 2, term: 1 });
     assert!(start(&disk, at(2, 1)).is_ok());
-    assert!(matches!(start(&disk, at(1, 1)), Err(StartError::LedgerLost { .. })));
+    assert_matches!(start(&disk, at(1, 1)), Err(StartError::LedgerLost { .. }));
 }
 
 #[test]
@@ -62,7 +64,7 @@ fn an_entry_that_is_no_block_is_refused() {
     let mut task = log(&[1, 1], 1);
     task.entries[1].payload = vec![0x80];
     let disk = disk(task);
-    assert!(matches!(start(&disk, at(1, 1)), Err(StartError::Damaged { index: 2, .. })));
+    assert_matches!(start(&disk, at(1, 1)), Err(StartError::Damaged { index: 2, .. }));
 }
 
 #[test]
@@ -75,13 +77,13 @@ fn a_node_must_fit_its_group_and_key() {
     };
     let mut stranger = config(1, &group, 1);
     stranger.node = 9;
-    assert!(matches!(refused(stranger), StartError::Group(9)));
+    assert_matches!(refused(stranger), StartError::Group(9));
     let mut twice = config(1, &group, 1);
     twice.membership.learners.insert(2);
-    assert!(matches!(refused(twice), StartError::Group(1)));
+    assert_matches!(refused(twice), StartError::Group(1));
     let mut other_key = config(1, &group, 1);
     other_key.signing_key = config(2, &group, 1).signing_key;
-    assert!(matches!(refused(other_key), StartError::WrongKey(1)));
+    assert_matches!(refused(other_key), StartError::WrongKey(1));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Tests that an audit executes valid blocks, refuses invalid blocks, and compares signed
 //! checkpoints.
 
-use std::sync::Arc;
+use std::{assert_matches, sync::Arc};
 
 use precinto_core::{
     audit::{Audit, AuditError, CheckpointComparison, Refusal},
@@ -130,7 +130,7 @@ fn an_invalid_next_block_is_refused_and_changes_nothing() {
     let early = altered(next, NODE, |content, _| content.time_ms = START_MS);
     let elsewhere = altered(next, NODE, |_, place| place.origin.channel = Hash::ZERO);
     for block in [&blocks[2], &early, &elsewhere] {
-        assert!(matches!(auditor.refuses(block), Refusal::Discontinuous(_)));
+        assert_matches!(auditor.refuses(block), Refusal::Discontinuous(_));
     }
     assert_eq!(auditor.head().height, 1);
     auditor.take(next).unwrap();

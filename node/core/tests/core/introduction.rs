@@ -1,6 +1,6 @@
 //! Tests the verification of an unknown peer's introduction.
 
-use std::sync::Arc;
+use std::{assert_matches, sync::Arc};
 
 use precinto_core::{
     LedgerCell,
@@ -45,13 +45,10 @@ fn only_a_newer_signed_list_of_nodes_is_accepted() {
 
     let good = build(&signed).unwrap();
     assert_eq!(verify(&good, origin, &offline).unwrap(), genesis.nodes);
-    assert!(matches!(verify(&good, origin, &ledger.view()), Err(Refusal::Outdated)));
-    assert!(matches!(
-        verify(&good, Origin { epoch: 1, ..origin }, &offline),
-        Err(Refusal::Epoch(0))
-    ));
+    assert_matches!(verify(&good, origin, &ledger.view()), Err(Refusal::Outdated));
+    assert_matches!(verify(&good, Origin { epoch: 1, ..origin }, &offline), Err(Refusal::Epoch(0)));
     let other = signed.prove(&[ProofQuery::Records(RegistryKey::signer_set())]).unwrap();
-    assert!(matches!(verify(&other.encode(), origin, &offline), Err(Refusal::NoNodes)));
+    assert_matches!(verify(&other.encode(), origin, &offline), Err(Refusal::NoNodes));
 
     let mut altered = ProofBundle::decode(&good).unwrap();
     let Claim::Listing(listing) = &mut altered.claims[0] else { panic!("no listing") };
@@ -59,6 +56,6 @@ fn only_a_newer_signed_list_of_nodes_is_accepted() {
     records[0].value = RecordValue::Plain(vec![0].into());
     signed.cosignatures = vec![by(UNKNOWN_AUTHOR)];
     for bad in [Vec::new(), altered.encode(), build(&signed).unwrap()] {
-        assert!(matches!(verify(&bad, origin, &offline), Err(Refusal::Proof(_))));
+        assert_matches!(verify(&bad, origin, &offline), Err(Refusal::Proof(_)));
     }
 }

@@ -3,6 +3,8 @@ mod returning;
 mod sender;
 mod siblings;
 
+use std::assert_matches;
+
 use precinto_protocol::{
     aeo::Date,
     agreements::{Agreement, Asked, Party, Purpose, RecordRef, ScopeFacts, Share, Terms, granted},
@@ -278,9 +280,7 @@ fn records_over_the_reply_size_or_the_quota_are_deferred() {
         rules.deliver((&br_member, 2), request(vec![version_ref; 2], &br), within_quota).unwrap()
     };
     let delivery = deliver(true);
-    assert!(
-        matches!(&delivery.replies[..], [RecordReply::Whole { .. }, RecordReply::Nothing(code)] if code == LATER)
-    );
+    assert_matches!(&delivery.replies[..], [RecordReply::Whole { .. }, RecordReply::Nothing(code)] if code == LATER);
     assert_eq!(delivery.record_count, 1);
     let delivery = deliver(false);
     assert!(delivery.replies.iter().all(RecordReply::is_retryable) && delivery.record_count == 0);

@@ -47,7 +47,7 @@ pub(super) fn derive(key: &[u8; 32], purpose: &str) -> Zeroizing<[u8; 32]> {
 
 /// HMAC-SHA-256 under `key`.
 pub(crate) fn hmac_with_key(key: &[u8; 32]) -> Hmac<Sha256> {
-    <Hmac<Sha256> as hmac::KeyInit>::new_from_slice(key).expect("HMAC takes a key of any length")
+    Hmac::new_from_slice(key).expect("HMAC takes a key of any length")
 }
 
 pub(super) fn random<const N: usize>() -> [u8; N] {

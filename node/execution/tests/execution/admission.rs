@@ -1,5 +1,7 @@
 //! Tests that admission, before ordering, gives the same result as execution.
 
+use std::assert_matches;
+
 use precinto_execution::{Admission, AdmissionError, BlockEffects, ItemResult};
 use precinto_protocol::{
     identity::Role,
@@ -73,7 +75,7 @@ fn admission_and_execution_agree() {
 fn errors_carry_what_is_known() {
     let mut chain = Chain::new();
     let malformed = admitted(&chain, &[0x80]);
-    assert!(matches!(malformed, Err(AdmissionError::Malformed(TransactionError::Encoding(_)))));
+    assert_matches!(malformed, Err(AdmissionError::Malformed(TransactionError::Encoding(_))));
     let draft = chain.draft("w", "k", b"v");
     chain.block(std::slice::from_ref(&draft));
     assert_eq!(admitted(&chain, &draft.encode()), Err(AdmissionError::Duplicate(draft.id())));

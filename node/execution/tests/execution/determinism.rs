@@ -1,7 +1,7 @@
 //! Tests that the same blocks give the same effects on every node, regardless of restarts and
 //! caches.
 
-use std::sync::Arc;
+use std::{assert_matches, sync::Arc};
 
 use precinto_execution::{
     BlockEffects, CodeSource, Fatal, KeyCache, Ledger, PersistedLedger, PreparedBlock, Runtime,
@@ -155,7 +155,7 @@ fn an_unsound_genesis_is_refused_with_all_its_problems() {
     unsound.members.clear();
     unsound.nodes.clear();
     let refused = Ledger::from_genesis(&unsound, runtime(), Arc::default()).map(|_| ());
-    assert!(matches!(refused, Err(Fatal::Genesis(problems)) if problems.len() > 1));
+    assert_matches!(refused, Err(Fatal::Genesis(problems)) if problems.len() > 1);
 }
 
 /// A code source that returns the same bytes for every hash.
@@ -188,7 +188,7 @@ fn missing_and_unsound_code_stop_the_node() {
     }
     let refused =
         Ledger::from_genesis(&broken, runtime_with(Some(b"no wasm".to_vec())), Arc::default());
-    assert!(matches!(refused.map(|_| ()), Err(Fatal::Runtime(_))));
+    assert_matches!(refused.map(|_| ()), Err(Fatal::Runtime(_)));
     let chain = Chain::new();
     let restored = restore(&chain, |_| {}, runtime_with(None));
     assert_eq!(restored, Err(Fatal::MissingCode(hash)));
@@ -231,7 +231,7 @@ fn an_altered_store_is_not_restored() {
     let root = chain.ledger.trie().root();
     assert_eq!(restore(&chain, |_| {}, runtime()), Ok(root));
     let lost = restore(&chain, |stored| drop(stored.0.pop()), runtime());
-    assert!(matches!(lost, Err(Fatal::RootMismatch { expected, .. }) if expected == root));
+    assert_matches!(lost, Err(Fatal::RootMismatch { expected, .. }) if expected == root);
     let other = restore(&chain, |stored| stored.1 = Hash::ZERO, runtime());
     assert_eq!(other, Err(Fatal::RootMismatch { expected: Hash::ZERO, found: root }));
     let swapped = restore(&chain, |stored| stored.0.swap(0, 1), runtime());

@@ -1,5 +1,7 @@
 //! Tests the writes and reads of contract calls, within a block and across blocks.
 
+use std::assert_matches;
+
 use precinto_execution::{BlockEffects, Fatal, PreparedBlock, ViewError};
 use precinto_protocol::{cbor, host::StateItem, state::RecordLogEntry};
 
@@ -140,7 +142,7 @@ fn a_failing_or_lying_store_is_fatal_and_changes_nothing() {
     let lied = chain.try_execute(&prepared);
     assert!(matches!(lied, Err(Fatal::Runtime(_))), "{lied:?}");
     chain.view.plain.remove(&at("k"));
-    assert!(matches!(chain.try_execute(&prepared), Err(Fatal::Runtime(_))));
+    assert_matches!(chain.try_execute(&prepared), Err(Fatal::Runtime(_)));
     chain.view.broken = true;
     let broken = chain.try_execute(&prepared);
     assert_eq!(broken, Err(Fatal::View(ViewError::Io("the disk is gone".into()))));

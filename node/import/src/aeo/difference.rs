@@ -386,7 +386,7 @@ fn join_with_plus<T: ToString>(names: &[T]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
+    use std::{assert_matches, sync::Arc};
 
     use super::*;
     use crate::aeo::tests::{GOOD, row as parse_row};
@@ -524,7 +524,7 @@ mod tests {
                 },
             )
         };
-        assert!(matches!(verdict_with_pending(until("2031-12-31")), Verdict::Conflict { .. }));
+        assert_matches!(verdict_with_pending(until("2031-12-31")), Verdict::Conflict { .. });
         assert_eq!(
             verdict_with_pending(ListedTerms::clone(&row.terms)),
             Verdict::Unchanged,
@@ -538,7 +538,7 @@ mod tests {
         let mut on_ledger = recorded(&row, Standing::Valid);
         on_ledger.terms.consent = false;
         on_ledger.versions = vec![(row.valid_from, on_ledger.terms.clone())];
-        assert!(matches!(verdict(&row, on_ledger.clone()), Verdict::Amend(..)));
+        assert_matches!(verdict(&row, on_ledger.clone()), Verdict::Amend(..));
         on_ledger.versions.insert(0, (row.valid_from, ListedTerms::clone(&row.terms)));
         // Edit the old row, so that it matches no recorded version exactly.
         Arc::make_mut(&mut row.terms).valid_until = Date::parse("2040-01-01");
@@ -556,11 +556,11 @@ mod tests {
         let on_ledger = recorded(&row, Standing::Valid);
         let ledger = Ledger::from_iter([(row.number.clone(), on_ledger)]);
         assert_eq!(Verdict::for_row(&row, None, &ledger, None), Verdict::Unchanged);
-        assert!(matches!(
+        assert_matches!(
             Verdict::for_row(&row, None, &Ledger::new(), None),
             Verdict::Conflict { .. }
-        ));
+        );
         Arc::make_mut(&mut row.terms).consent = false;
-        assert!(matches!(Verdict::for_row(&row, None, &ledger, None), Verdict::Conflict { .. }));
+        assert_matches!(Verdict::for_row(&row, None, &ledger, None), Verdict::Conflict { .. });
     }
 }

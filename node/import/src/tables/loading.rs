@@ -85,7 +85,7 @@ fn read_legacy_code_column(bytes: &[u8]) -> Option<Vec<String>> {
     let text = std::str::from_utf8(bytes).ok()?.trim_start_matches('\u{feff}');
     let first_line = text.trim_start().lines().next()?;
     let count = |separator: &u8| first_line.matches(char::from(*separator)).count();
-    let separator = [b';', b'\t', b','].into_iter().max_by_key(count)?;
+    let separator = b";\t,".iter().copied().max_by_key(count)?;
     let mut reader = csv::ReaderBuilder::new().delimiter(separator).from_reader(text.as_bytes());
     let column = reader.headers().ok()?.iter().position(|heading| heading == "code")?;
     reader.records().map(|row| Some(row.ok()?.get(column)?.trim().to_owned())).collect()

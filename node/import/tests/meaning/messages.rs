@@ -1,6 +1,6 @@
 //! XML messages, read and written. `message.xml` is our own sample.
 
-use std::io::Cursor;
+use std::{assert_matches, io::Cursor};
 
 use precinto_import::{
     Error,
@@ -194,7 +194,7 @@ fn consent_and_publication_are_off_for_a_grant_and_stay_in_an_amendment() {
     let mut known = recorded(&row);
     assert_eq!(verdict(&row, &known), Verdict::Unchanged);
     known.terms.valid_until = None;
-    assert!(matches!(verdict(&row, &known), Verdict::Amend(changes, _) if changes.len() == 1));
+    assert_matches!(verdict(&row, &known), Verdict::Amend(changes, _) if changes.len() == 1);
     for (request, kept) in [
         (row.request(None), false),
         (row.request(Some((&known, precinto_import::aeo::Amendment::Terms))), true),
@@ -265,10 +265,10 @@ fn the_sample_is_written_with_its_elements_in_order() {
 #[test]
 fn an_irregular_rfc_of_a_message_is_not_granted_unasked() {
     let row = only_row(edited("<ID>217770090017", "<ID schemeID='mx-rfc'>SAT970701NN4"), "");
-    assert!(matches!(
+    assert_matches!(
         Verdict::for_row(&row, Some(TAG), &Ledger::new(), None),
         Verdict::Conflict { .. }
-    ));
+    );
 }
 
 #[test]

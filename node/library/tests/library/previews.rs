@@ -1,6 +1,6 @@
 //! Previews.
 
-use std::io::Cursor;
+use std::{assert_matches, io::Cursor};
 
 use image::{DynamicImage, ImageBuffer, ImageFormat, Luma, RgbaImage};
 use precinto_library::{PreviewError, PreviewSize, preview};
@@ -72,12 +72,12 @@ fn other_damaged_and_oversized_files_are_refused() {
     let refusal = |file: &[u8]| {
         preview(file, PreviewSize { width: 320, keeps_16_bits: false }, None).unwrap_err()
     };
-    assert!(matches!(refusal(b""), PreviewError::Format));
-    assert!(matches!(refusal(b"\xff\xd8\xff\xe0 JFIF"), PreviewError::Decode(_)));
-    assert!(matches!(refusal(b"GIF89a"), PreviewError::Format));
+    assert_matches!(refusal(b""), PreviewError::Format);
+    assert_matches!(refusal(b"\xff\xd8\xff\xe0 JFIF"), PreviewError::Decode(_));
+    assert_matches!(refusal(b"GIF89a"), PreviewError::Format);
     let grey = ImageBuffer::from_fn(64, 64, |x, y| Luma([(x * y) as u8]));
     let png = encode(grey.clone(), ImageFormat::Png);
-    assert!(matches!(refusal(&png[..png.len() / 2]), PreviewError::Decode(_)));
+    assert_matches!(refusal(&png[..png.len() / 2]), PreviewError::Decode(_));
 
     // The frame header of a JPEG file has the height and the width.
     let mut jpeg = encode(grey.clone(), ImageFormat::Jpeg);

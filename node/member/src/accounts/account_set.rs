@@ -168,6 +168,8 @@ impl AccountSet {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use precinto_protocol::identity::Role;
 
     use super::*;
@@ -218,14 +220,11 @@ mod tests {
             account.roles = BTreeSet::from([Role::Officer]);
             Ok(())
         };
-        assert!(matches!(
+        assert_matches!(
             account_set.clone().change("ana", disable),
             Err(AccountError::LastAdmin(_))
-        ));
-        assert!(matches!(
-            account_set.clone().change("ana", demote),
-            Err(AccountError::LastAdmin(_))
-        ));
+        );
+        assert_matches!(account_set.clone().change("ana", demote), Err(AccountError::LastAdmin(_)));
         let enable = |account: &mut Account| {
             account.disabled = false;
             Ok(())

@@ -29,10 +29,7 @@ pub struct SessionLimits {
 impl Default for SessionLimits {
     /// Allows 30 idle minutes, and 12 hours in total, which covers a working day with overtime.
     fn default() -> SessionLimits {
-        SessionLimits {
-            idle: Duration::from_secs(30 * 60),
-            absolute: Duration::from_secs(12 * 3600),
-        }
+        SessionLimits { idle: Duration::from_mins(30), absolute: Duration::from_secs(12 * 3600) }
     }
 }
 

@@ -16,14 +16,14 @@ const ACCOUNT_RULE: Rule = Rule { free_attempts: 5, max_delay: Duration::from_se
 
 /// The rule for each source address, which several people may share. The delay may grow longer than
 /// an account's, because a person can still log in from another address.
-const SOURCE_RULE: Rule = Rule { free_attempts: 20, max_delay: Duration::from_secs(15 * 60) };
+const SOURCE_RULE: Rule = Rule { free_attempts: 20, max_delay: Duration::from_mins(15) };
 
 /// First delay; it doubles with every further failure.
 const FIRST_DELAY: Duration = Duration::from_secs(1);
 
 /// Time after which a failure no longer counts. Together with the delays, this limits the stored
 /// failures of an account or address to about 70.
-const FAILURE_LIFETIME: Duration = Duration::from_secs(60 * 60);
+const FAILURE_LIFETIME: Duration = Duration::from_hours(1);
 
 /// Maximum number of tracked accounts and addresses, each a few kilobytes at most. At the limit,
 /// the entry whose last failure is the oldest is dropped.

@@ -1,5 +1,7 @@
 //! Tests which peers a node accepts.
 
+use std::assert_matches;
+
 use precinto_network::{
     FrameLane, Hello, Introductions, NetworkError, Peer, PeerEvent, Refusal, SendError,
 };
@@ -126,11 +128,11 @@ async fn an_unsound_list_changes_nothing() {
     let (one, two) = pair().await;
     let twice = vec![two.as_peer(), two.as_peer()];
     let refused = one.handle.set_peers(twice).await;
-    assert!(matches!(refused, Err(NetworkError::Duplicate(2))));
+    assert_matches!(refused, Err(NetworkError::Duplicate(2)));
     assert!(one.status(2).connected);
     one.handle.shutdown().await;
     let stopped = one.handle.set_peers(Vec::new()).await;
-    assert!(matches!(stopped, Err(NetworkError::Stopped)));
+    assert_matches!(stopped, Err(NetworkError::Stopped));
 }
 
 #[tokio::test]

@@ -57,6 +57,8 @@ pub(crate) fn unwrap_checked(
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -84,6 +86,6 @@ mod tests {
         let mut wrapped = wrap(Table::State, b"key", b"body");
         wrapped[0] = 2;
         let error = unwrap_checked(Table::State, b"key", wrapped);
-        assert!(matches!(error, Err(StorageError::FormatVersion { found: 2, .. })));
+        assert_matches!(error, Err(StorageError::FormatVersion { found: 2, .. }));
     }
 }

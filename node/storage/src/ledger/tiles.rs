@@ -37,7 +37,8 @@ impl Tile {
         let levels = std::array::from_fn(|level| {
             // Store this level's hashes and compute their parents. The top level needs no parents.
             let below = if level + 1 < TILE_LEVELS.into() { &hashes[..] } else { &[] };
-            let above = below.chunks_exact(2).map(|pair| node_hash(&pair[0], &pair[1])).collect();
+            let above =
+                below.as_chunks().0.iter().map(|[left, right]| node_hash(left, right)).collect();
             std::mem::replace(&mut hashes, above)
         });
         Tile { number, levels }
@@ -89,8 +90,8 @@ mod tests {
         // Use more leaves than the cache's lowest tiles can hold.
         let leaves: Vec<_> = (0..20_001_u32).map(|it| leaf_hash(&it.to_be_bytes())).collect();
         let above = |below: &Vec<Hash>| {
-            let pairs = below.chunks_exact(2);
-            (below.len() > 1).then(|| pairs.map(|pair| node_hash(&pair[0], &pair[1])).collect())
+            let pairs = below.as_chunks().0.iter();
+            (below.len() > 1).then(|| pairs.map(|[left, right]| node_hash(left, right)).collect())
         };
         let levels: Vec<Vec<Hash>> = std::iter::successors(Some(leaves), above).collect();
         let tiles = Tiles::default();

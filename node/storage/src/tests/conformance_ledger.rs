@@ -1,5 +1,7 @@
 //! Tests of the ledger, which run on both engines.
 
+use std::assert_matches;
+
 use precinto_protocol::hash::sha256;
 use proptest::prelude::*;
 
@@ -225,7 +227,7 @@ fn a_smaller_or_conflicting_checkpoint_is_refused<B: Backend>() {
     let (_, ledger) = backend.reopen();
     for (size, root) in [(5, b"a"), (7, b"b"), (8, b"c")] {
         let refused = ledger.save_own_checkpoint(&own(size, root));
-        assert!(matches!(refused, Err(StorageError::ContradictsSigned { signed: 8, .. })));
+        assert_matches!(refused, Err(StorageError::ContradictsSigned { signed: 8, .. }));
     }
     ledger.save_own_checkpoint(&own(9, b"d")).unwrap();
 }

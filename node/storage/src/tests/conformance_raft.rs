@@ -1,6 +1,6 @@
 //! Tests of the Raft log, which run on both engines.
 
-use std::collections::BTreeMap;
+use std::{assert_matches, collections::BTreeMap};
 
 use proptest::prelude::*;
 
@@ -163,10 +163,10 @@ fn compacted_and_future_entries_give_different_errors<B: Backend>() {
     log.append(&[entries(1..=5, 1), committed(1, 4)]).unwrap();
     log.compact_to(3).unwrap();
     log.compact_to(2).unwrap();
-    assert!(matches!(log.term(2), Err(StorageError::Compacted { first: 4 })));
-    assert!(matches!(log.term(6), Err(StorageError::Unavailable { last: 5 })));
-    assert!(matches!(log.entries(3, 5, 9), Err(StorageError::Compacted { first: 4 })));
-    assert!(matches!(log.entries(4, 7, 9), Err(StorageError::Unavailable { last: 5 })));
+    assert_matches!(log.term(2), Err(StorageError::Compacted { first: 4 }));
+    assert_matches!(log.term(6), Err(StorageError::Unavailable { last: 5 }));
+    assert_matches!(log.entries(3, 5, 9), Err(StorageError::Compacted { first: 4 }));
+    assert_matches!(log.entries(4, 7, 9), Err(StorageError::Unavailable { last: 5 }));
 }
 
 fn another_handle_reads_what_was_appended<B: Backend>() {

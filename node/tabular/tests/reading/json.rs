@@ -1,3 +1,5 @@
+use std::assert_matches;
+
 use precinto_tabular::{Cell, Format, MAX_ROW_BYTES, json_documents};
 
 use crate::{read, refusal};
@@ -39,7 +41,7 @@ fn values_are_flattened_and_numbers_keep_their_digits() {
     let numbers =
         ["12345678901234567890", "1.50", "3", "1500", "-0.0025"].map(|it| Cell::Number(it.into()));
     assert_eq!(table.rows[0].cells[..5], numbers);
-    assert!(matches!(table.rows[0].cells[5], Cell::Error(_)));
+    assert_matches!(table.rows[0].cells[5], Cell::Error(_));
     assert_eq!(table.rows[1].cells[6], Cell::Bool(true));
 }
 

@@ -1,5 +1,7 @@
 //! Sheets as their authors see them, in every format.
 
+use std::assert_matches;
+
 use precinto_tabular::{Cell, Format, Options, RowKind};
 
 use crate::{
@@ -85,7 +87,7 @@ fn a_merged_value_is_in_every_row_that_it_covers() {
     let rows = &table.rows;
     assert_eq!([0, 1, 2].map(|at| rows[at].copied_columns.clone()), [vec![], vec![1, 2], vec![2]]);
     assert_eq!([3, 4, 5].map(|at| rows[at].kind), [RowKind::Title, RowKind::Data, RowKind::Note]);
-    assert!(matches!(&rows[4].cells[2], Cell::Error(it) if it.contains("B7:C7")));
+    assert_matches!(&rows[4].cells[2], Cell::Error(it) if it.contains("B7:C7"));
 
     let wide_column = sheet("code,,name\nA,,x", &[[0, 0, 0, 1], [1, 1, 0, 1]]);
     assert_eq!(alike(&wide_column).shown(), ["2: A||x"]);

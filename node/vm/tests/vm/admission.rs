@@ -1,5 +1,7 @@
 //! Tests which modules admission refuses, and with which error.
 
+use std::assert_matches;
+
 use crate::support::{module, module_with_imports, ok, succeeding};
 use precinto_vm::{AdmissionError, admit, limits};
 
@@ -195,12 +197,12 @@ fn everything_that_is_counted_is_limited() {
     }
     let pages = limits::MAX_MEMORY_BYTES / limits::PAGE_BYTES;
     let memory = text(&format!(r#"(module (memory (export "memory") {}))"#, pages + 1));
-    assert!(matches!(
+    assert_matches!(
         refused(&memory),
         AdmissionError::TooMany { what: "bytes of initial memory", .. }
-    ));
+    );
     let large = vec![0; precinto_protocol::limits::MAX_MODULE_BYTES + 1];
-    assert!(matches!(refused(&large), AdmissionError::TooMany { what: "bytes", .. }));
+    assert_matches!(refused(&large), AdmissionError::TooMany { what: "bytes", .. });
 }
 
 #[test]

@@ -155,7 +155,7 @@ impl Record {
 /// Hashes each pair of nodes in `level` to compute the level above. The length of `level` must be a
 /// power of two.
 fn hash_parent_level(level: &[Hash]) -> Vec<Hash> {
-    level.chunks_exact(2).map(|pair| node_hash(&pair[0], &pair[1])).collect()
+    level.as_chunks().0.iter().map(|[left, right]| node_hash(left, right)).collect()
 }
 
 /// The commitment of a record whose tree has `leaf_count` leaves and this root.

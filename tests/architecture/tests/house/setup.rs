@@ -10,11 +10,11 @@ const BARE_SYSTEM: &str = r#"mkdir bin
 for it in bash chmod cut dirname env find grep id ln mkdir readlink rm sort stat uname xargs echo cat; do ln -s "$(type -P $it)" bin; done
 fake() { printf '#!/bin/sh\necho "%s"\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
 PATH=$PWD/bin
-fake cargo ''; fake rustc 'rustc 1.95.0'; fake rustup wasm32v1-none"#;
+fake cargo ''; fake rustc 'rustc 1.100.0'; fake rustup wasm32v1-none"#;
 
 /// Adds all that the build needs.
 const BUILD_TOOLS: &str = "for it in cc c++ make protoc npm curl ss; do fake $it ''; done
-fake node 18.19.0; fake python3 3.11.2; export LIBCLANG_PATH=. ROCKSDB_LIB_DIR=.";
+fake node 26.0.0; fake python3 3.11.2; export LIBCLANG_PATH=. ROCKSDB_LIB_DIR=.";
 
 /// Runs the real set-up for `parts` on a bare system that `system` has prepared.
 fn set_up(system: &str, parts: &str) -> Output {
@@ -48,28 +48,36 @@ fn the_set_up_accepts_the_oldest_versions_and_none_before_them() {
     let output = set_up(BUILD_TOOLS, "python");
     assert!(output.status.success(), "{output:?}");
     for (older, advice) in [
-        ("fake node 18.9.1", "Node.js 18.9.1 is too old: install 18.19 or newer"),
+        ("fake node 24.9.1", "Node.js 24.9.1 is too old: install 26 or newer"),
         ("fake python3 3.10.12", "Python 3.10.12 is too old: install 3.11.2 or newer"),
-        ("fake rustc 'rustc 1.94.1'", "rustc 1.94.1 is too old: 1.95 or newer"),
+        ("fake rustc 'rustc 1.99.0'", "rustc 1.99.0 is too old: 1.100 or newer"),
     ] {
         assert_fails(&set_up(&format!("{BUILD_TOOLS}; {older}"), "python"), advice);
     }
 }
 
 #[test]
-fn ci_refuses_to_test_with_newer_versions_than_the_oldest() {
+fn the_set_up_replaces_an_old_node_from_either_registry() {
+    // Each installer puts a newer Node.js where the real one would.
+    for (installer, directory) in [("micromamba", "$4/bin"), ("npm", "$3/node_modules/.bin")] {
+        let system = format!(
+            "{BUILD_TOOLS}; fake newer 26.1.0; fake node 18.20.4; fake {installer} ''
+            echo \"mkdir -p \\{directory}; ln -s $PWD/bin/newer \\{directory}/node\" >>bin/{installer}"
+        );
+        let output = set_up(&system, "");
+        assert!(output.status.success(), "{output:?}");
+    }
+}
+
+#[test]
+fn ci_refuses_to_test_with_a_newer_python_than_the_oldest() {
     let ci = |change: &str| run(&format!("{BARE_SYSTEM}\n{BUILD_TOOLS}; {change}; .ci/run"));
     let behind_a_newer_python = "mkdir later; ln bin/python3 later; rm bin/python3; fake python3 3.11.7; PATH=$PATH:$PWD/later";
-    let output = ci(&format!("fake node 18.20.4; {behind_a_newer_python}"));
+    let output = ci(behind_a_newer_python);
     let printed = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{output:?}");
-    assert!(
-        printed.starts_with("ci: testing with Python 3.11.2 and Node.js 18.20.4\n"),
-        "{printed}"
-    );
-    for newer in ["fake node 20.20.2", "fake python3 3.11.7"] {
-        assert_fails(&ci(newer), "Python 3.11.2 and Node.js 18 are needed");
-    }
+    assert!(printed.starts_with("ci: testing with Python 3.11.2\n"), "{printed}");
+    assert_fails(&ci("fake python3 3.11.7"), "Python 3.11.2 is needed");
 }
 
 #[test]

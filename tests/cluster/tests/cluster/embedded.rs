@@ -90,9 +90,9 @@ fn the_version_names_the_commit_and_the_formats() {
     assert!(version.starts_with(start), "{version}");
     let protocol = format!("protocol 1 to {}", precinto_protocol::limits::NEWEST_VERSION);
     let vault = format!("vault {}", precinto_exchange::VAULT_FORMAT);
-    // The tests are in the directory `deps` of their profile.
+    // The tests are in the directory `build/PACKAGE/HASH/out` of their profile.
     let test = std::env::current_exe().unwrap();
-    let profile = test.ancestors().nth(2).and_then(|it| it.file_name()).unwrap();
+    let profile = test.ancestors().nth(5).and_then(|it| it.file_name()).unwrap();
     for part in [&protocol, &vault, &format!("; profile {})", profile.display())] {
         assert!(version.contains(part.as_str()), "{version}");
     }

@@ -1,4 +1,5 @@
 use std::{
+    assert_matches,
     os::unix::fs::{PermissionsExt, symlink},
     path::PathBuf,
     process::Command,
@@ -202,12 +203,12 @@ fn a_check_passes_only_if_it_has_read_the_vault() {
             matches!(back_up_and_check(&[]), VaultCheck::NotChecked { .. })
                 && !program_marker.exists()
         );
-        assert!(matches!(back_up_and_check(&keys[..1]), VaultCheck::Unreadable { .. }));
+        assert_matches!(back_up_and_check(&keys[..1]), VaultCheck::Unreadable { .. });
         assert_eq!(back_up_and_check(&keys), readable);
     }
     fs::write(fixture.old_dir.join("vault/files").join(sha256(&[IMAGE]).to_hex()), "damaged")
         .unwrap();
-    assert!(matches!(back_up_and_check(&keys), VaultCheck::Unreadable { .. }));
+    assert_matches!(back_up_and_check(&keys), VaultCheck::Unreadable { .. });
 }
 
 #[test]
@@ -385,9 +386,9 @@ fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
         let stored = String::from_utf8_lossy(&fs::read(file).unwrap()).into_owned();
         assert!(plain.iter().all(|it| !stored.contains(it)), "{file:?}");
     }
-    assert!(matches!(fixture.check(None, &[]).1[0], VaultCheck::NotChecked { .. }));
-    assert!(matches!(fixture.check(None, &[[2; 32].into()]).1[0], VaultCheck::Unreadable { .. }));
-    assert!(matches!(fixture.check(None, &[[1; 32].into()]).1[0], VaultCheck::Readable { .. }));
+    assert_matches!(fixture.check(None, &[]).1[0], VaultCheck::NotChecked { .. });
+    assert_matches!(fixture.check(None, &[[2; 32].into()]).1[0], VaultCheck::Unreadable { .. });
+    assert_matches!(fixture.check(None, &[[1; 32].into()]).1[0], VaultCheck::Readable { .. });
 
     protect(&fixture.old_dir, Some(&write_key_source(&fixture, "second", "02")), None).unwrap();
     protect(&fixture.old_dir, Some(&KeySource::File), None).unwrap();

@@ -1,3 +1,5 @@
+use std::assert_matches;
+
 use super::*;
 use crate::setup::init::{node_dir, tests::development_network};
 
@@ -126,5 +128,5 @@ fn inherited_problems_are_warnings_and_addresses_are_checked() {
     options.address = vec!["127.0.0.1:7702".into()];
     assert!(error_text(draft.join(&dir, &options, &file)).contains("in use by node 2"));
     options.address = vec!["uy.example:7801".into()];
-    assert!(matches!(draft.join(&dir, &options, &file).unwrap(), JoinStatus::Open { .. }));
+    assert_matches!(draft.join(&dir, &options, &file).unwrap(), JoinStatus::Open { .. });
 }

@@ -1,4 +1,4 @@
-use std::path::PathBuf;
+use std::{assert_matches, path::PathBuf};
 
 use precinto_protocol::keys::SigningKey;
 use precinto_server::node::ChannelFiles;
@@ -146,7 +146,7 @@ fn a_modified_draft_is_refused() {
             Some(EncryptedLookupKey::new(&[2; 32], recipients, &outsider_key, &channel).unwrap());
     });
     assert!(swapped.contains("no valid signature"));
-    assert!(matches!(ceremony.join("a"), JoinStatus::Ready(_)));
+    assert_matches!(ceremony.join("a"), JoinStatus::Ready(_));
     let mut bytes = fs::read(&ceremony.file).unwrap();
     bytes[500] ^= 1;
     fs::write(&ceremony.file, bytes).unwrap();

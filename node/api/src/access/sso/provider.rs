@@ -30,7 +30,7 @@ use crate::http::outbound::Outbound;
 pub(super) const INVALID_TOKEN_PREFIX: &str = "the ID token is invalid";
 
 /// Time for which metadata and keys are cached.
-const CACHE_LIFETIME: Duration = Duration::from_secs(10 * 60);
+const CACHE_LIFETIME: Duration = Duration::from_mins(10);
 
 /// Minimum wait before the metadata is fetched again after a failure. It also limits how often an
 /// unknown signing key can trigger a fetch.

@@ -201,8 +201,8 @@ pub(crate) async fn check(
             texts.into_iter().zip(results).map(|it| proof_row(it, &reader.register)).collect();
         let (names, _) = reader.finish(read_authorizations.iter());
         audit.record(names.extend_audit_params(audit_details), height, None)?;
-        let names =
-            Some(names.report_reads(&state.member, &caller).await?).filter(|_| discloses_names);
+        let names = names.report_reads(&state.member, &caller).await?;
+        let names = discloses_names.then_some(names);
         return prove(&state, format, inquiry, rows, &names.unwrap_or_default()).await;
     }
     let has_name_index = reader.names.is_some();

@@ -1,6 +1,6 @@
 //! The plots of the HTML model card, as inline SVG.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use precinto_analytics::card::{Evaluation, Importance, Method, Segment};
 
 /// Width of every plot, in SVG units.
@@ -20,7 +20,7 @@ const CURVES: [(Method, &str, &str); 4] = [
 ];
 
 /// Plots recall against the share of cases that is inspected.
-pub(super) fn gain_curves(evaluation: &Evaluation) -> Markup {
+pub(super) fn gain_curves(evaluation: &Evaluation) -> Html {
     let x = |share: f64| (60.0 + 640.0 * share).round();
     let y = |share: f64| (330.0 - 315.0 * share).round();
     let curves = CURVES.iter().filter_map(|&(method, colour, dashes)| {
@@ -51,7 +51,7 @@ pub(super) fn gain_curves(evaluation: &Evaluation) -> Markup {
 }
 
 /// Plots feature importance: each feature's share of the total gain of all splits.
-pub(super) fn importance(features: &[Importance]) -> Markup {
+pub(super) fn importance(features: &[Importance]) -> Html {
     let rows = features.iter().map(|it| (it.feature.as_str(), vec![it.share.0]));
     bars("Feature importance", &[("Share of the gain", BLUE)], &rows.collect::<Vec<_>>(), |it| {
         format!("{:.1} %", 100.0 * it)
@@ -63,7 +63,7 @@ pub(super) fn importance(features: &[Importance]) -> Markup {
 pub(super) fn origins(
     origins: &[&Segment],
     Evaluation { cases, findings, .. }: &Evaluation,
-) -> Markup {
+) -> Html {
     let rows = origins.iter().map(|segment| {
         let case_share = segment.cases.max(1) as f64 / (*cases).max(1) as f64;
         // The selected cases are the top 5 % by score, which is one case in 20.
@@ -82,7 +82,7 @@ fn bars(
     series: &[(&str, &str)],
     rows: &[(&str, Vec<f64>)],
     label: fn(f64) -> String,
-) -> Markup {
+) -> Html {
     const BAR_HEIGHT: f64 = 14.0;
     let left = 16.0 + 7.5 * rows.iter().map(|(name, _)| name.len()).max().unwrap_or(0) as f64;
     let largest = rows.iter().flat_map(|(_, values)| values).fold(0.01, |a, b| b.max(a));

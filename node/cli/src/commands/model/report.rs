@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use precinto_analytics::card::{Card, Evaluation, Segment};
 
 use super::{card, plots, show::Lifecycle, write_file};
@@ -22,7 +22,7 @@ pub(super) fn write(
     Ok(())
 }
 
-fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Markup {
+fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Html {
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -31,7 +31,7 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Markup {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
                 title { "Model card: " (card.reference) }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body {
                 h1 { "Model " (card.reference) " " span.status { (status) } }
@@ -89,7 +89,7 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Markup {
     }
 }
 
-fn evaluation_section(evaluation: &Evaluation) -> Markup {
+fn evaluation_section(evaluation: &Evaluation) -> Html {
     let segments = evaluation.segments.iter();
     let (origins, other_segments): (Vec<_>, Vec<_>) = segments.partition(|it| it.origin.is_some());
     html! {
@@ -137,7 +137,7 @@ fn segment_table(heading: &str, segments: &[&Segment]) -> Table {
     table
 }
 
-fn table(table: &Table) -> Markup {
+fn table(table: &Table) -> Html {
     html! {
         div.scroll { table {
             thead { tr { @for heading in &table.headings { th scope="col" { (heading) } } } }

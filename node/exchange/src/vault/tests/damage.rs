@@ -1,5 +1,7 @@
 //! Damage is refused or reported, and never mistaken for missing data.
 
+use std::assert_matches;
+
 use precinto_protocol::commitment::{Record, Secret};
 
 use super::{
@@ -31,10 +33,10 @@ fn a_flipped_bit_in_the_write_ahead_log_is_refused_until_the_loss_is_accepted() 
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     fs::write(wal, bytes).unwrap();
-    assert!(matches!(refusal(directory.path()), VaultError::DamagedDatabase(_)));
+    assert_matches!(refusal(directory.path()), VaultError::DamagedDatabase(_));
     // Earlier releases wrote no watermark.
     fs::remove_file(directory.path().join("SYNCED")).unwrap();
-    assert!(matches!(refusal(directory.path()), VaultError::DamagedDatabase(_)));
+    assert_matches!(refusal(directory.path()), VaultError::DamagedDatabase(_));
 
     assert!(Vault::accept_lost_writes(directory.path()).unwrap());
     let vault = Vault::open(directory.path(), &KEY).unwrap();
@@ -130,7 +132,7 @@ fn a_lost_file_has_its_own_error_and_can_be_added_again() {
         assert_eq!(vault.chunk(&digest, 0).unwrap().unwrap(), b"abc");
         assert_eq!((defects(&vault), vault.damaged_count()), (vec![], 0));
         fault(&path);
-        assert!(matches!(vault.chunk(&digest, 0), Err(VaultError::MissingFile(_))));
+        assert_matches!(vault.chunk(&digest, 0), Err(VaultError::MissingFile(_)));
         assert_eq!(defects(&vault), [(DefectKind::Missing, FILES)]);
         assert!(!vault.file_state(&digest).unwrap().unwrap().complete);
     }

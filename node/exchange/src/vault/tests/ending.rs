@@ -1,5 +1,7 @@
 //! Erasure of records, and the handling of damaged ones.
 
+use std::assert_matches;
+
 use super::*;
 use crate::Store;
 
@@ -63,6 +65,6 @@ fn searches_skip_corrupt_records() {
         }
     }
     let vault = Vault::open(directory.path(), &KEY).unwrap();
-    assert!(matches!(vault.get(&Hash([1; 32])), Err(VaultError::Damaged(_))));
+    assert_matches!(vault.get(&Hash([1; 32])), Err(VaultError::Damaged(_)));
     assert_eq!(vault.find(&search(&[])).unwrap().commitments, [Hash([2; 32])]);
 }

@@ -1,6 +1,9 @@
 //! Erasure, as seen by somebody who holds the disk and the vault key.
 
-use std::time::{Duration, Instant};
+use std::{
+    assert_matches,
+    time::{Duration, Instant},
+};
 
 use super::{versions::raw, *};
 
@@ -195,6 +198,6 @@ fn an_obsolete_file_with_data_fails_the_wipe_after_the_timeout() {
     };
     wait(b"").unwrap();
     let start = Instant::now();
-    assert!(matches!(wait(b"k"), Err(VaultError::NotWiped(cause)) if cause.contains("old.log")));
+    assert_matches!(wait(b"k"), Err(VaultError::NotWiped(cause)) if cause.contains("old.log"));
     assert!(start.elapsed() >= timeout);
 }

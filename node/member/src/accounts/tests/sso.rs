@@ -1,5 +1,7 @@
 //! Tests of the accounts that use single sign-on.
 
+use std::assert_matches;
+
 use super::*;
 
 fn person(subject: &str, roles: &[Role]) -> Person {
@@ -71,7 +73,7 @@ async fn only_the_provider_manages_credentials_and_roles() {
         accounts.add_token("ana", "one", [Officer].into(), false, None).await.map(drop),
         accounts.export("ana").map(drop),
     ] {
-        assert!(matches!(result, Err(AccountError::NotLocal(name)) if name == "ana"));
+        assert_matches!(result, Err(AccountError::NotLocal(name)) if name == "ana");
     }
 }
 
@@ -83,7 +85,7 @@ fn a_file_cannot_give_a_person_a_credential_or_two_accounts() {
         Account { password: Some("hash".into()), ..ana.clone() },
         Account { tokens: vec![token], ..ana.clone() },
     ] {
-        assert!(matches!(invalid.validate(), Err(AccountError::NotLocal(_))));
+        assert_matches!(invalid.validate(), Err(AccountError::NotLocal(_)));
     }
     assert!(Account::for_person("ana", &person("1", &[Role::Node])).is_err());
     let second = Account { name: "eva".into(), ..ana.clone() };
@@ -98,7 +100,7 @@ async fn an_admin_with_single_sign_on_does_not_replace_the_last_local_admin() {
     let (_directory, accounts) =
         create(&[Account::new("admin", [Admin].into()).unwrap(), officer("beto")]);
     accounts.store_sso_account("ana", &person("1", &[Admin])).await.unwrap();
-    assert!(matches!(accounts.set_disabled("admin", true).await, Err(AccountError::LastAdmin(_))));
+    assert_matches!(accounts.set_disabled("admin", true).await, Err(AccountError::LastAdmin(_)));
     accounts.set_roles("admin", [Admin, Officer].into()).await.unwrap();
     accounts.set_disabled("ana", true).await.unwrap();
 }
@@ -113,5 +115,5 @@ fn only_unconfirmed_attempts_throttle_an_address() {
     for _ in 0..20 {
         accounts.0.throttle.lock().begin_sso(SOURCE, Instant::now() + HOUR).unwrap();
     }
-    assert!(matches!(accounts.begin_sso_attempt(SOURCE), Err(AccountError::Throttled(_))));
+    assert_matches!(accounts.begin_sso_attempt(SOURCE), Err(AccountError::Throttled(_)));
 }

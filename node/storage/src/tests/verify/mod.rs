@@ -4,7 +4,7 @@ mod planted;
 mod repair;
 mod world;
 
-use std::fs;
+use std::{assert_matches, fs};
 
 use precinto_protocol::{cbor, outcome::OutcomeRecord};
 
@@ -113,9 +113,9 @@ fn intact_storage_that_began_with_a_snapshot_has_no_findings() {
 fn a_new_storage_has_no_findings_and_a_missing_one_is_an_error() {
     let backend = OnDisk::default();
     let open = || Examination::open(&backend.channel(), NODE, &genesis_hash());
-    assert!(matches!(open().err(), Some(StorageError::Missing { .. })));
+    assert_matches!(open().err(), Some(StorageError::Missing { .. }));
     let running = backend.channel().create(identity()).unwrap();
-    assert!(matches!(open().err(), Some(StorageError::InUse { .. })));
+    assert_matches!(open().err(), Some(StorageError::InUse { .. }));
     drop(running);
     let checked = examine(&backend.channel());
     assert_eq!(named(&checked), []);

@@ -1,5 +1,7 @@
 //! Tests that a repair rebuilds the ledger, and loses nothing that the node acknowledged or signed.
 
+use std::assert_matches;
+
 use super::{
     StorageCopy, by_snapshot, examine, intact, n, named,
     world::{BLOCKS, BlockGenerator, NODE, genesis_hash, identity, plain_key, transaction},
@@ -37,7 +39,7 @@ fn a_rebuilt_ledger_keeps_the_signed_checkpoint_and_the_evidence() {
     assert!(aside.exists());
     let (world, _) = BlockGenerator::of(BLOCKS);
     let refused = ledger.save_own_checkpoint(&world.checkpoint(4));
-    assert!(matches!(refused, Err(StorageError::ContradictsSigned { signed: 24, .. })));
+    assert_matches!(refused, Err(StorageError::ContradictsSigned { signed: 24, .. }));
     assert_eq!(ledger.view().evidence(0, 9).unwrap().len(), 1);
     drop(ledger);
     // A rebuilt ledger can be rebuilt again after new damage.
@@ -50,9 +52,9 @@ fn a_rebuilt_ledger_keeps_the_signed_checkpoint_and_the_evidence() {
 fn a_rebuilt_ledger_must_match_the_signed_checkpoint() {
     let copy = StorageCopy::of(&intact());
     let refused = rebuilt(&copy, BLOCKS - 1);
-    assert!(matches!(refused, Err(StorageError::ContradictsSigned { signed: 24, requested: 20 })));
+    assert_matches!(refused, Err(StorageError::ContradictsSigned { signed: 24, requested: 20 }));
     copy.put_raw(Table::Meta, meta::SIGNED, b"unreadable");
-    assert!(matches!(rebuilt(&copy, BLOCKS), Err(StorageError::FormatVersion { .. })));
+    assert_matches!(rebuilt(&copy, BLOCKS), Err(StorageError::FormatVersion { .. }));
     // The ledger in use is unchanged.
     assert_eq!(copy.findings().len(), 1);
 }
@@ -96,5 +98,5 @@ fn reindexing_refuses_a_corrupt_ledger() {
     let copy = StorageCopy::of(&intact());
     copy.delete(Table::Leaves, &keys::page(&[], 8));
     let refused = copy.backend.channel().reindex(&identity());
-    assert!(matches!(refused, Err(StorageError::Corrupt { .. })));
+    assert_matches!(refused, Err(StorageError::Corrupt { .. }));
 }

@@ -1,6 +1,6 @@
 //! The report as a self-contained HTML page. It loads nothing and runs no script.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::{
     NOT_PROVEN, Report,
@@ -14,7 +14,7 @@ const STYLE: &str = include_str!("page.css");
 /// of them.
 const MAX_LISTED_PROBLEMS: usize = 20;
 
-pub(super) fn page(report: &Report) -> Markup {
+pub(super) fn page(report: &Report) -> Html {
     let problems: Vec<_> = report.needing_attention().collect();
     html! {
         (DOCTYPE)
@@ -24,7 +24,7 @@ pub(super) fn page(report: &Report) -> Markup {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
                 title { "Verification report: " (report.directory) }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body {
                 main {
@@ -52,7 +52,7 @@ pub(super) fn page(report: &Report) -> Markup {
 }
 
 /// Renders the table rows of one file. An answer is *overtaken* if newer data changes it.
-fn file_rows(report: &Report, row: &Row) -> Markup {
+fn file_rows(report: &Report, row: &Row) -> Html {
     let conclusion = &row.conclusion;
     html! {
         tr.failed[row.result != Outcome::Verified && !row.is_unrelated].overtaken[row.is_overtaken] {

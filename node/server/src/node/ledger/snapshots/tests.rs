@@ -1,7 +1,7 @@
 //! Tests of the snapshot components, with real files or connections. Cluster tests cover the whole
 //! flow.
 
-use std::{fs, net::SocketAddr, path::Path, time::Duration};
+use std::{assert_matches, fs, net::SocketAddr, path::Path, time::Duration};
 
 use precinto_network::{Hello, Inbox, Network, NetworkConfig, NetworkHandle, Peer};
 use precinto_protocol::{hash::Hash, keys::SigningKey, log::Frontier, membership::Membership};
@@ -221,7 +221,7 @@ fn a_manifest_with_a_different_mark_or_membership_is_refused() {
     };
     assert_eq!(manifest_of(&offer(5, 1)).unwrap(), manifest);
     for mismatched_offer in [offer(6, 1), offer(5, 2)] {
-        assert!(matches!(manifest_of(&mismatched_offer), Err(StorageError::BadSnapshot(_))));
+        assert_matches!(manifest_of(&mismatched_offer), Err(StorageError::BadSnapshot(_)));
     }
 }
 
@@ -336,7 +336,7 @@ async fn a_chunk_request_is_retried_until_it_succeeds_or_the_snapshot_is_gone() 
         for reply in [None, Some(b"chunk".to_vec()), Some(Vec::new())] {
             let request = inbox.snapshots.recv().await.unwrap();
             let decoded: SnapshotRequest = cbor::decode(&request.body).unwrap();
-            assert!(matches!(decoded, SnapshotRequest::Chunk { index: 9, chunk: 3 }));
+            assert_matches!(decoded, SnapshotRequest::Chunk { index: 9, chunk: 3 });
             if let Some(reply) = reply {
                 request.responder.respond(reply).unwrap();
             }

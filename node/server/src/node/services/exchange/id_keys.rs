@@ -40,7 +40,7 @@ const KEY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum time that a node without a key waits for the recovery of its member's records before it
 /// creates a key.
-const MAX_RECOVERY_WAIT: Duration = Duration::from_secs(15 * 60);
+const MAX_RECOVERY_WAIT: Duration = Duration::from_mins(15);
 
 /// The id keys of a running node.
 pub(in crate::node) struct IdStore {

@@ -15,7 +15,7 @@ use precinto_protocol::identity::MemberId;
 use tokio::sync::OwnedMutexGuard;
 
 /// The period to which a quota applies.
-const HOUR: Duration = Duration::from_secs(60 * 60);
+const HOUR: Duration = Duration::from_hours(1);
 
 /// The hourly limit on fetching, for all nodes of one other member together.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

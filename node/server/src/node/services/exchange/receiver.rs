@@ -34,7 +34,7 @@ use crate::node::{messages::PeerRequest, owner};
 
 /// Interval between full scans of the ledger for missing records. New versions are noticed
 /// immediately, but a record that its owner could not deliver at the time must be requested again.
-const FULL_SCAN_INTERVAL: Duration = Duration::from_secs(5 * 60);
+const FULL_SCAN_INTERVAL: Duration = Duration::from_mins(5);
 
 /// Minimum pause after a full scan, as a multiple of its duration, so that scanning a large ledger
 /// takes at most 2 % of a core.

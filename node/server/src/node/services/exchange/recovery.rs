@@ -41,7 +41,7 @@ const MAX_PAUSE: Duration = Duration::from_secs(600);
 
 /// Pause after a complete pass. Passes are repeated because a partner may get a lost record back
 /// from its own backup.
-const REPEAT_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
+const REPEAT_AFTER: Duration = Duration::from_hours(24);
 
 /// Maximum time that a pass waits while indexes are loading. The indexes have priority, because
 /// requests wait for them and an intact vault needs no recovery.

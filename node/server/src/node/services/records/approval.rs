@@ -83,7 +83,7 @@ impl Inner {
             // A request with `follows` must not replace another person's proposal. A request
             // without `follows` may replace any proposal except a proposed erasure.
             // `check_replaceable` applies the stricter rule only if it gets an officer.
-            let replacing_officer = Some(officer).filter(|_| follows.is_some());
+            let replacing_officer = follows.is_some().then_some(officer);
             // Skip the check for a withdrawal for `Rights` without `follows`. It erases the whole
             // record, so it may replace any other proposal.
             if Some(reason) != rights || replacing_officer.is_some() {

@@ -35,7 +35,7 @@ const EXPIRY_PAUSE_FACTOR: u32 = 99;
 
 /// The pauses for expiry add up, and apply only once they exceed this time. A small vault is
 /// therefore wiped immediately.
-const EXPIRY_PAUSE_CREDIT: Duration = Duration::from_secs(10 * 60);
+const EXPIRY_PAUSE_CREDIT: Duration = Duration::from_mins(10);
 
 /// The times at which the next wipes may begin.
 pub(in super::super) struct WipeSchedule {
