@@ -22,6 +22,9 @@ pub const AMONG_THE_REST: &str = "random-among-the-rest";
 /// The code of the warning that the check lacks scores.
 pub const UNCHECKED_DRAW: &str = "unchecked-draw";
 
+const REMEDY: &str = "The check needs the model's scores for the selected controls too. Write its \
+    name and score into every control result, or supply a file with the scores of all controls.";
+
 /// The scores of a model that the selections do not name are tried only on this many random
 /// controls, because fewer often have no high one by chance.
 const MIN_CONTROLS_FOR_GUESS: usize = 300;
@@ -41,6 +44,10 @@ const MIN_HIGH_SHARE: f64 = 0.001;
 /// A run without a high control is left out if a complete draw has at most this chance to have one.
 const MAX_RUN_CHANCE: f64 = 0.001;
 
+/// A model counts as the selector if it scores most selections above this share of the random
+/// controls.
+const SELECTOR_QUANTILE: f64 = 0.9;
+
 /// A control with the score of the selecting model.
 struct Scored {
     /// Index of the case.
@@ -57,7 +64,7 @@ pub(crate) struct Draws {
     /// The indices of the random controls that would judge the selecting model, although its
     /// selections have no scores with which the draw could be checked.
     pub(crate) unverifiable: BTreeSet<usize>,
-    /// The indices of the selections that left only the rest to those random controls.
+    /// The indices of the selections that a model has made or may have made, whatever their reason.
     pub(crate) selections: BTreeSet<usize>,
     /// Whether a model scored the random controls, but none of the selections.
     is_doubtful: bool,
@@ -122,13 +129,27 @@ pub(crate) fn check(
             _ => {
                 // The selections may be those of a known model. If they are not, a complete draw
                 // still has controls that this model scores as it scores the selections.
-                if random.len() >= MIN_CONTROLS_FOR_GUESS {
-                    models.iter().for_each(|model| mark(&scores_of(model)));
+                let mut has_selector = false;
+                for model in models {
+                    let scores = if random.len() >= MIN_CONTROLS_FOR_GUESS {
+                        let scores = scores_of(model);
+                        mark(&scores);
+                        scores
+                    } else {
+                        stored(model.name())
+                    };
+                    has_selector |= explains_selections(&scores);
                 }
-                // A model that scored only the random controls may have made the selections.
+                if has_selector {
+                    draws.selections.extend(&selected);
+                }
+                // A model that scored only the random controls may have made the selections. The
+                // exception is a challenger from a file, beside a model that the results name.
+                let is_beside_named_model = !named.is_empty() && !selection.is_by_model();
                 let may_be_selector = |model: &Candidate| {
-                    let has_no_selections = !named.contains(model.name())
-                        && model.external().is_some_and(External::reads_stored_scores);
+                    let is_recorded = model.external().is_some_and(External::reads_stored_scores);
+                    let has_no_selections =
+                        !named.contains(model.name()) && (is_recorded || !is_beside_named_model);
                     (Some(model.name()) == name || has_no_selections)
                         && model.model().is_none()
                         && matches!(stored(model.name()), [None, Some(_)])
@@ -161,6 +182,15 @@ fn may_be_by_model(selection: &Selection) -> bool {
     !matches!(selection, Selection::Random | Selection::Campaign)
 }
 
+/// Whether a model's scores of the selections and of the random controls show it as the selector.
+fn explains_selections(scores: &[Option<Vec<Scored>>; 2]) -> bool {
+    let [Some(selected), Some(random)] = scores else { return false };
+    let mut random = Vec::from_iter(random.iter().map(|it| it.score));
+    let rank = (random.len() as f64 * SELECTOR_QUANTILE) as usize;
+    let level = *random.select_nth_unstable_by(rank, f64::total_cmp).1;
+    2 * selected.iter().filter(|it| it.score > level).count() > selected.len()
+}
+
 impl Draws {
     /// Returns a warning if the lack of scores removes controls from a test, or leaves its figures
     /// open to a draw among the rest.
@@ -175,8 +205,7 @@ impl Draws {
         };
         let message = format!(
             "The node cannot check that the random controls were drawn before the selections of \
-             {selectors}. {effect} The check needs the model's name and score for its selections, \
-             and for the random controls."
+             {selectors}. {effect} {REMEDY}"
         );
         Some(Warning::new(UNCHECKED_DRAW, message))
     }
@@ -224,6 +253,15 @@ fn high_level(selected: &[Scored], day: Date) -> f64 {
     let median = *scores.select_nth_unstable_by(nearest.len() / 2, f64::total_cmp).1;
     let lowest_of_day = selected[start..end].iter().map(|it| it.score).reduce(f64::min);
     lowest_of_day.map_or(median, |lowest| median.max(lowest))
+}
+
+/// Returns the warning for a verdict that leaves out so many random `controls` without a check.
+pub(crate) fn unverifiable_warning(controls: u64) -> Option<Warning> {
+    let message = format!(
+        "{controls} random controls are left out, because the node cannot check that they were \
+         drawn before the selections. {REMEDY}"
+    );
+    (controls > 0).then(|| Warning::new(UNCHECKED_DRAW, message))
 }
 
 /// Returns the warning for a test that leaves out so many random `controls`.

@@ -287,6 +287,11 @@ fn test_models(
         "A test takes at most {MAX_ROWS} lines, so it omits {omitted} controls up to {from}. Choose an earlier last day to test them."
     );
     warnings.extend((omitted > 0).then(|| Warning::new("shortened-test", shortened_message)));
+    let tested = || test.cases.iter().filter_map(|it| it.result);
+    let unscored_model = candidates.iter().find(|model| {
+        let is_unscored = tested().all(|it| it.external_score(model.name()).is_none());
+        model.external().is_some() && is_unscored && tested().next().is_some()
+    });
     apply_external_scores(&mut test, &mut predictions, candidates);
     let by_kind = |predictions: &Vec<Prediction>| {
         let scored = test.cases.iter().zip(predictions.iter().map(|it| it.scores[OVERALL]));
@@ -333,6 +338,13 @@ fn test_models(
         needed = None;
         let message = "A control result has the score of only one model, so these two models have no common cases. \
                        Supply the scores of the first model for the controls that name the second.";
+        warnings.push(Warning::new("no-common-scores", message));
+    } else if let Some(model) = unscored_model.filter(|_| needed.is_some()) {
+        needed = None;
+        let message = format!(
+            "No control has a score of the {}. Name that model first, and supply its scores.",
+            model.title()
+        );
         warnings.push(Warning::new("no-common-scores", message));
     }
     Review {

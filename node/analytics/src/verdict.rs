@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Candidate, External, Window,
     card::{Estimate, Evaluation, Method, Metrics, Warning},
-    draws::among_the_rest_warning,
+    draws::{among_the_rest_warning, unverifiable_warning},
     evaluation::{Case, FEW_TEST_FINDINGS},
     fairness::IN_USE_DAYS,
     metrics::{Ranking, estimate_metrics},
@@ -115,8 +115,8 @@ pub struct Judgement {
     /// if these rates decide the verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub selections: Option<Selections>,
-    /// The warnings `not-better-than-random`, `worse-than-card`, `scores-not-recorded` and
-    /// `random-among-the-rest`, where they apply.
+    /// The warnings `not-better-than-random`, `worse-than-card`, `scores-not-recorded`,
+    /// `random-among-the-rest` and `unchecked-draw`, where they apply.
     pub warnings: Vec<Warning>,
 }
 
@@ -226,12 +226,14 @@ impl Judgement {
         }
         // Count only the recent controls, so that the warning ends after the draw is corrected.
         let recent = cases.iter().filter(|(case, _)| age_days(case, cases) < IN_USE_DAYS);
-        let among_the_rest = recent.filter(|(case, _)| case.fairness.is_among_the_rest).count();
-        judgement.warnings.extend(among_the_rest_warning(among_the_rest as u64).map(|warning| {
-            Warning {
-                message: format!("In the newest {IN_USE_DAYS} days, {}", warning.message),
-                ..warning
-            }
+        let left_out = recent.filter(|(case, _)| case.is_unfair_draw());
+        let [among_the_rest, unverifiable] = [true, false].map(|wanted| {
+            left_out.clone().filter(|it| it.0.fairness.is_among_the_rest == wanted).count() as u64
+        });
+        let causes = [among_the_rest_warning(among_the_rest), unverifiable_warning(unverifiable)];
+        judgement.warnings.extend(causes.into_iter().flatten().map(|warning| Warning {
+            message: format!("In the newest {IN_USE_DAYS} days, {}", warning.message),
+            ..warning
         }));
         judgement
     }

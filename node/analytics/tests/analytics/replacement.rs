@@ -153,18 +153,20 @@ fn compare_with_a_broad_challenger(is_draw_first: fn(u32) -> bool) -> Review {
 
 /// Like [`compare_with_a_broad_challenger`], but the model's selections have `replacement`.
 fn compare_with_selections(is_draw_first: fn(u32) -> bool, replacement: Option<&Value>) -> Review {
-    let (history, scores) = simulate_selections(is_draw_first, replacement);
+    let (history, scores, _) = simulate_selections(is_draw_first, replacement);
     review(&history, vec![external("new/1", 0, None), external("old/1", 1, None)], Some(&scores))
 }
 
-/// Returns the controls of [`compare_with_selections`], and the challenger's scores.
+/// Returns the controls of [`compare_with_selections`], the challenger's scores, and the scores of
+/// `old/1` for the random controls.
 fn simulate_selections(
     is_draw_first: fn(u32) -> bool,
     replacement: Option<&Value>,
-) -> (History, BTreeMap<Fingerprint, f64>) {
+) -> (History, BTreeMap<Fingerprint, f64>, BTreeMap<Fingerprint, f64>) {
     let mut generator = Generator(4);
     let mut history = History::default();
     let mut scores = BTreeMap::new();
+    let mut random_scores = BTreeMap::new();
     for day in 0..180 {
         let mut declared = Vec::from_iter((0..200).map(|_| {
             let is_irregular = generator.uniform() < 0.09;
@@ -179,15 +181,19 @@ fn simulate_selections(
                 let mut control = control(day * 200 + rank, day, is_irregular, selection);
                 if let Some(selection) = replacement.filter(|_| !is_random) {
                     control["selection"] = selection.clone();
+                    if selection.get("score").is_some() {
+                        control["selection"]["score"] = format!("{score:.6}").into();
+                    }
                 }
                 let input = input(OWN, &control);
                 let (record, result) = input.history_entry();
                 history.insert(record, result.clone());
                 scores.insert(record, generator.score(AUC_70, is_irregular));
+                random_scores.extend(is_random.then_some((record, score)));
             }
         }
     }
-    (history, scores)
+    (history, scores, random_scores)
 }
 
 #[test]
@@ -230,16 +236,37 @@ fn a_model_with_scores_only_for_the_random_controls_is_not_judged_on_an_unchecke
         json!({"reason": "risk-rule"}),
     ] {
         let comparison = compare_with_selections(|_| false, Some(&selection));
-        let (history, _) = simulate_selections(|_| false, Some(&selection));
+        let (history, _, scores) = simulate_selections(|_| false, Some(&selection));
         let alone = review(&history, vec![external("old/1", 1, None)], None);
         if selection["model"] != "old/1" {
-            assert_eq!(alone.models[0].judgement.verdict, Verdict::TooFewCases, "{selection}");
+            let judgement = &alone.models[0].judgement;
+            assert_eq!(judgement.verdict, Verdict::TooFewCases, "{selection}");
+            assert_eq!(codes(judgement.warnings.clone()), ["unchecked-draw"], "{selection}");
         }
-        for review in [comparison, alone] {
+        // A file can have the same scores, under the model's name or before its registration.
+        let supplied = ["old/1", ""]
+            .map(|name| review(&history, vec![external(name, 0, None)], Some(&scores)));
+        for review in [comparison, alone].into_iter().chain(supplied) {
             assert_eq!((review.cases, review.difference), (0, None), "{selection}");
             assert!(review.warnings.iter().any(|it| it.code == "unchecked-draw"), "{selection}");
         }
     }
+}
+
+#[test]
+fn a_models_selections_are_no_fair_cases_under_another_reason() {
+    let selection = json!({"reason": "risk-rule", "model": "old/1", "score": "its own"});
+    let as_rule = compare_with_selections(|_| true, Some(&selection));
+    let as_model = compare_with_a_broad_challenger(|_| true);
+    assert_eq!((as_rule.cases, as_rule.difference), (as_model.cases, as_model.difference));
+}
+
+#[test]
+fn a_model_without_any_score_needs_scores_and_not_more_controls() {
+    let (history, scores, _) = simulate_selections(|_| true, None);
+    let models = vec![external("new/1", 0, None), external("unused/1", 1, None)];
+    let review = review(&history, models, Some(&scores));
+    assert!(review.needed.is_none() && codes(review.warnings).contains(&"no-common-scores".into()));
 }
 
 /// Returns 400 random controls of one day, of which a fifth are irregular.

@@ -6,7 +6,7 @@ use prometheus::{GaugeVec, IntGaugeVec, Result};
 use super::register::Registrar;
 
 /// The codes of the warnings. Each has a gauge, which is zero while the warning is absent.
-const CODES: [&str; 9] = [
+const CODES: [&str; 10] = [
     "not-better-than-random",
     "worse-than-card",
     "scores-not-recorded",
@@ -15,6 +15,7 @@ const CODES: [&str; 9] = [
     "unusual-scores",
     "vanished-fields",
     "random-among-the-rest",
+    "unchecked-draw",
     "thin-window",
 ];
 
