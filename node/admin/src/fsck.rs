@@ -119,13 +119,14 @@ impl StoppedNode {
     /// Reads the configuration and the genesis of the node in `dir`.
     ///
     /// # Errors
-    /// If either file cannot be read.
+    /// If either file, or one of the node's directories, cannot be read.
     pub fn new(dir: &Path) -> anyhow::Result<StoppedNode> {
         let config_file = dir.join(NODE_FILE);
         let mut config = NodeConfig::read(&config_file)?;
         if let Some(node_dir) = parent_node_dir(dir) {
             config = config.with_process_settings(&NodeConfig::read(&node_dir.join(NODE_FILE))?);
         }
+        config.check_permissions()?;
         let genesis = read_genesis(&config.genesis)?;
         let directory = ChannelDirectory::new(&config.data);
         Ok(StoppedNode { config_file, config, genesis, directory })

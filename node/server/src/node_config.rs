@@ -3,6 +3,7 @@
 mod access;
 mod channel;
 mod member;
+mod permissions;
 mod vault;
 
 use std::{

@@ -90,6 +90,7 @@ impl ChannelFiles {
     /// If a file is unreadable or invalid.
     pub fn read(dir: &Path) -> anyhow::Result<ChannelFiles> {
         let config = NodeConfig::read(&dir.join(NODE_FILE))?;
+        config.check_permissions()?;
         let genesis = read_genesis(&config.genesis)?;
         let contacts = Contacts::read(&config.contacts)?;
         Ok(ChannelFiles { config, genesis, contacts })

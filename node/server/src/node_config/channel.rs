@@ -86,7 +86,7 @@ impl NodeConfig {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
+    use std::{assert_matches, fs};
 
     use super::*;
     use crate::node_config::tests::GOOD;
@@ -134,6 +134,6 @@ mod tests {
     fn a_channel_uses_its_own_vault_key_file_and_reports_it_as_weaker() {
         let config = channel("", true);
         assert_eq!(config.vault_key.source, KeySource::File);
-        assert!(matches!(config.weaker_settings[..], [it] if it.starts_with("vault.key")));
+        assert_matches!(config.weaker_settings[..], [it] if it.starts_with("vault.key"));
     }
 }
