@@ -181,6 +181,7 @@ impl Cli {
 
     /// Runs the command.
     pub async fn run(self) -> anyhow::Result<()> {
+        output::set_channel(&self.target.channel);
         match self.command {
             // These commands need no cut-off warning: they wait for the nodes, or report an outage
             // themselves.

@@ -12,13 +12,34 @@ pub(crate) mod table_writer;
 use std::{
     fmt,
     io::{self, Write},
-    sync::atomic::{AtomicBool, Ordering},
+    sync::{
+        OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
 };
+
+use precinto_server::node_config::MAIN_CHANNEL;
 
 use crate::exit::Exit;
 
 /// Set once the reading process, such as `head`, has closed standard output.
 static IS_CLOSED: AtomicBool = AtomicBool::new(false);
+
+/// The additional channel in which this command runs.
+static CHANNEL: OnceLock<String> = OnceLock::new();
+
+/// Makes [`program`] name the channel.
+pub(crate) fn set_channel(name: &str) {
+    if name != MAIN_CHANNEL {
+        CHANNEL.get_or_init(|| name.into());
+    }
+}
+
+/// Returns the start of a suggested command. Without its channel, a copied command would change
+/// `main`.
+pub(crate) fn program() -> String {
+    CHANNEL.get().map_or("precinto".into(), |name| format!("precinto --channel {}", plain(name)))
+}
 
 /// Prints a line.
 pub fn line(text: fmt::Arguments<'_>) {

@@ -296,8 +296,9 @@ impl Change {
 }
 
 fn explain_proposal(request: &ChangeRequest, proposal: &TransactionAnswer) {
+    let precinto = output::program();
     output::line(format_args!(
-        "This is a proposal. Another person in your administration must approve it with:\n  precinto \
+        "This is a proposal. Another person in your administration must approve it with:\n  {precinto} \
          --account supervisor aeo approve {} --proposal {}",
         request.number, proposal.id
     ));

@@ -33,6 +33,7 @@ pub(super) fn print(findings: &[FindingNotice]) {
     }
     output::table(&table);
     output::line(format_args!(
-        "To withhold the benefits, run: precinto aeo withhold NUMBER --issuer ISSUER --result RESULT --reason REASON"
+        "To withhold the benefits, run: {} aeo withhold NUMBER --issuer ISSUER --result RESULT --reason REASON",
+        output::program()
     ));
 }

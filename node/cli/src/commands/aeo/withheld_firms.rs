@@ -74,10 +74,11 @@ pub(super) fn print_extensions(rows: &[WithholdingRow]) {
 }
 
 pub(super) fn print_namesakes(notices: &[NamesakeNotice]) {
+    let precinto = output::program();
     for NamesakeNotice { authorization, withheld } in notices {
         output::line(format_args!(
             "{} has the legal name of the withheld {}, and keeps its benefits. If it is the same firm, run: \
-             precinto aeo withhold {} --issuer {} --reason REASON",
+             {precinto} aeo withhold {} --issuer {} --reason REASON",
             with_name(describe_authorization(authorization), std::slice::from_ref(authorization)),
             describe_authorization(withheld),
             authorization.number,

@@ -29,7 +29,10 @@ pub(super) fn print_registered(model: &RegisteredModel<Card>, json: bool) {
     }
     print(&model.card, &model.status);
     let name = &model.card.reference;
-    output::line(format_args!("\nA supervisor activates it with: precinto model activate {name}"));
+    output::line(format_args!(
+        "\nA supervisor activates it with: {} model activate {name}",
+        output::program()
+    ));
 }
 
 /// Prints the main parts of a card.

@@ -158,7 +158,8 @@ impl Options {
             let card: ExternalCard = serde_json::from_value(model.card)?;
             print(&card, &model.status);
             output::line(format_args!(
-                "\nA supervisor approves it with: precinto model approve {}",
+                "\nA supervisor approves it with: {} model approve {}",
+                output::program(),
                 card.reference
             ));
         }

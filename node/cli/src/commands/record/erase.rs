@@ -59,7 +59,8 @@ pub(super) fn report(
     match (&filing.transaction, &filing.proposal) {
         _ if json => {}
         (None, Some(proposal)) => output::line(format_args!(
-            "This is a proposal. Another supervisor of your member approves it with:\n  precinto record approve {record_type} {}",
+            "This is a proposal. Another supervisor of your member approves it with:\n  {} record approve {record_type} {}",
+            output::program(),
             output::short(proposal)
         )),
         _ => output::line(format_args!("{success_message}")),

@@ -330,7 +330,8 @@ fn print_ledger(mentions: Vec<LedgerMention>) {
     }
     for LedgerMention { number, issuer, .. } in mentions.iter().filter(|it| it.erasable_grounds) {
         output::line(format_args!(
-            "This node keeps grounds of your decisions on {number} outside the ledger. To erase them, run: precinto aeo erase-grounds {number} --issuer {issuer}"
+            "This node keeps grounds of your decisions on {number} outside the ledger. To erase them, run: {} aeo erase-grounds {number} --issuer {issuer}",
+            output::program()
         ));
     }
 }
@@ -356,7 +357,10 @@ fn print_grounds(grounds: &MentioningGrounds) {
             " Release 0.5 recorded them on the ledger, so they cannot be erased.".into()
         }
         Some((number, issuer)) => {
-            format!(" To erase them, run: precinto aeo erase-grounds {number} --issuer {issuer}")
+            format!(
+                " To erase them, run: {} aeo erase-grounds {number} --issuer {issuer}",
+                output::program()
+            )
         }
         None => String::new(),
     };

@@ -214,7 +214,8 @@ fn print_details(periods: &[RetentionPeriod]) {
             if is_own {
                 print_preview(period, proposed.preview.as_ref(), IF_APPROVED);
                 output::line(format_args!(
-                    "A second supervisor approves it with: precinto record retention {record_type} --months {} --yes",
+                    "A second supervisor approves it with: {} record retention {record_type} --months {} --yes",
+                    output::program(),
                     proposed.months
                 ));
             }
@@ -225,7 +226,7 @@ fn print_details(periods: &[RetentionPeriod]) {
 
 fn cancel_command(RetentionPeriod { record_type, months, .. }: &RetentionPeriod) -> String {
     let option = months.map_or("--unlimited".into(), |it| format!("--months {it} --yes"));
-    format!("precinto record retention {record_type} {option}")
+    format!("{} record retention {record_type} {option}", output::program())
 }
 
 fn print_preview(period: &RetentionPeriod, preview: Option<&ExpiryPreview>, lead: &str) {
@@ -254,7 +255,8 @@ fn print_preview(period: &RetentionPeriod, preview: Option<&ExpiryPreview>, lead
     for id in &preview.cited {
         output::line(format_args!(
             "An open withholding cites result {id}, so the node postpones the cutoff. Erase the grounds, or run: \
-             precinto record retention {} --hold {id}",
+             {} record retention {} --hold {id}",
+            output::program(),
             period.record_type
         ));
     }

@@ -278,7 +278,8 @@ pub(super) fn print_summary(manifest: &Manifest, checked: &CheckAnswer, as_of: &
     print_as_known(as_of);
     if checked.rows.iter().any(|it| it.spelling.is_some() && it.confirmed.is_none()) {
         output::notice(format_args!(
-            "To confirm a candidate for all rows with a name, run: precinto aeo spelling confirm NAME NUMBER [--country COUNTRY]"
+            "To confirm a candidate for all rows with a name, run: {} aeo spelling confirm NAME NUMBER [--country COUNTRY]",
+            output::program()
         ));
     }
 }
