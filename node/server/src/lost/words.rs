@@ -87,7 +87,8 @@ pub(super) fn describe(epoch: u64, loss: &Loss) -> (String, String) {
         summary += &format!(". The content of {} blocks is unknown", loss.unknown_blocks);
     }
     let mut text = format!(
-        "T{}.\nEach member repeats its own transactions, section by section. All times are UTC.\n",
+        "T{}.\nEach member repeats its own transactions, section by section. All times are UTC.\n\
+         An amendment shows the resulting terms. Unpublished identifiers and private records are not on the ledger: take them from your own files.\n",
         &summary[1..]
     );
     for (wanted, heading) in HEADINGS {
@@ -101,17 +102,20 @@ pub(super) fn describe(epoch: u64, loss: &Loss) -> (String, String) {
 
 fn line(transaction: &LostTransaction) -> String {
     let LostTransaction { id, contract, method, record, events } = transaction;
-    let origin = record.as_ref().map_or("never executed".into(), |it| {
-        let seconds = it.time_ms / 1000 % 86_400;
-        let time = format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
-        format!("{} {time} {}", Date::of_ms(it.time_ms), it.member)
-    });
+    let origin = record.as_ref().map(|it| format!("{} {}", time(it.time_ms), it.member));
+    let origin = origin.unwrap_or("never executed".into());
     let effects = match events.is_empty() {
         true => format!("a call of {contract}.{method}"),
         false => Vec::from_iter(events.iter().map(effect)).join("; "),
     };
     let line = format!("  {origin}: {effects} [transaction {id}]");
     line.replace(char::is_control, "\u{fffd}") + "\n"
+}
+
+fn time(time_ms: u64) -> String {
+    let seconds = time_ms / 1000 % 86_400;
+    let day = Date::of_ms(time_ms);
+    format!("{day} {:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
 /// Describes an event by its subject, its change and its reason.
@@ -150,11 +154,15 @@ fn subject_and_reason(event: &Event) -> Option<(String, Option<String>)> {
                 true => "automatic, for a linked operator".into(),
                 false => with_reference(decision.class.to_string(), &decision.reference),
             };
+            let reason = format!("{reason}, effective {}", time(decision.effective_ms));
             (format!("benefits of the operator with the tag {}", decision.operator), Some(reason))
         }
         (_, "aeo.proposed" | "aeo.declined") => {
             let pending: PendingAction = cbor::decode(payload).ok()?;
-            (format!("authorization {}", pending.number), Some(pending.action.to_string()))
+            let mut parts = vec![pending.action.to_string()];
+            parts.push(with_reference(pending.class.to_string(), &pending.reference));
+            parts.extend(pending.effective_ms.map(|it| format!("effective {}", time(it))));
+            (format!("authorization {}", pending.number), Some(parts.join(", ")))
         }
         (_, "aeo.alias-declared" | "aeo.alias-retired") => {
             let alias: Alias = cbor::decode(payload).ok()?;
@@ -165,13 +173,18 @@ fn subject_and_reason(event: &Event) -> Option<(String, Option<String>)> {
         }
         ("aeo", _) => {
             let transition: Transition = cbor::decode(payload).ok()?;
-            let reason = match transition.action {
-                Action::Certify | Action::Amend => Some(terms(&transition.authorization)),
-                _ => {
-                    transition.class.map(|it| with_reference(it.to_string(), &transition.reference))
-                }
-            };
-            (format!("authorization {}", transition.authorization.number), reason)
+            let Transition { action, effective_ms, class, reference, authorization, .. } =
+                transition;
+            let mut parts =
+                Vec::from_iter(class.map(|it| with_reference(it.to_string(), &reference)));
+            if matches!(action, Action::Certify | Action::Amend) {
+                parts.push(terms(&authorization));
+            }
+            // A certification takes effect on its first day.
+            if action != Action::Certify {
+                parts.push(format!("effective {}", time(effective_ms)));
+            }
+            (format!("authorization {}", authorization.number), Some(parts.join(", ")))
         }
         ("agreements", _) => {
             (format!("agreement {}", cbor::decode::<Agreement>(payload).ok()?.id), None)
@@ -260,7 +273,7 @@ mod tests {
             };
             let transition = Transition {
                 action: Action::Amend,
-                effective_ms: 0,
+                effective_ms: 90_000_000,
                 class: None,
                 reference: String::new(),
                 proposed_by: None,
@@ -273,6 +286,9 @@ mod tests {
         assert_eq!([true, false].map(|it| is_urgent(&amendment(it))), [false, true]);
         let effect = effect(&amendment(false));
         assert!(effect.starts_with("authorization UY-4: amended (AEO"), "{effect}");
-        assert!(effect.ends_with("from 1970-01-01, without consent)"), "{effect}");
+        assert!(
+            effect.ends_with("from 1970-01-01, without consent, effective 1970-01-02 01:00:00)"),
+            "{effect}"
+        );
     }
 }

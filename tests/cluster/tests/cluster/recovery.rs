@@ -104,9 +104,11 @@ async fn the_losses_are_listed_until_they_are_acknowledged(
     let list = fs::read_to_string(list).unwrap();
     let first = list.lines().find(|line| line.starts_with("  ")).unwrap();
     let id = suspension["id"].as_str().unwrap();
-    let expected =
-        format!("br-rfb: authorization N-STRUCK: suspended (security) [transaction {id}]");
-    assert!(first.ends_with(&expected) && list.contains("BEYOND: certified"), "{list}");
+    assert!(first.contains("br-rfb: authorization N-STRUCK: suspended (security, effective 2"));
+    assert!(
+        first.ends_with(&format!("[transaction {id}]")) && list.contains("BEYOND: certified"),
+        "{list}"
+    );
 
     let node = network.node(4).url();
     let shell = shell(network);
