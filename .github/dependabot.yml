@@ -43,6 +43,12 @@ updates:
       # The types describe the oldest supported Node.js.
       - dependency-name: "@types/node"
         update-types: [version-update:semver-major]
+      # Release 8 loses data in noisy scans: see explorer/src/pages/images/scan/pixels.ts.
+      - dependency-name: fast-png
+        update-types: [version-update:semver-major]
+      # The explorer's openapi-typescript supports only TypeScript 5.
+      - dependency-name: typescript
+        update-types: [version-update:semver-major]
 
   - package-ecosystem: pip
     directories: [/sdk/python, /tests/security]
