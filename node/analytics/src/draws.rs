@@ -25,7 +25,7 @@ pub const UNCHECKED_DRAW: &str = "unchecked-draw";
 const REMEDY: &str = "The check needs the model's scores for the selected controls too. Write its \
     name and score into every control result, or supply a file with the scores of all controls.";
 
-/// The scores of a model that the selections do not name are tried only on this many random
+/// The scores of a model that does not seem to be the selector are tried only on this many random
 /// controls, because fewer often have no high one by chance.
 const MIN_CONTROLS_FOR_GUESS: usize = 300;
 
@@ -66,6 +66,8 @@ pub(crate) struct Draws {
     pub(crate) unverifiable: BTreeSet<usize>,
     /// The indices of the selections that a model has made or may have made, whatever their reason.
     pub(crate) selections: BTreeSet<usize>,
+    /// The titles of the models whose missing scores make those random controls unverifiable.
+    partly_scored: BTreeSet<String>,
     /// Whether a model scored the random controls, but none of the selections.
     is_doubtful: bool,
     /// The selecting models without scores. `None` stands for selections that name no model.
@@ -131,31 +133,32 @@ pub(crate) fn check(
                 // still has controls that this model scores as it scores the selections.
                 let mut has_selector = false;
                 for model in models {
-                    let scores = if random.len() >= MIN_CONTROLS_FOR_GUESS {
-                        let scores = scores_of(model);
+                    let scores = scores_of(model);
+                    let is_selector = explains_selections(&scores);
+                    if is_selector || random.len() >= MIN_CONTROLS_FOR_GUESS {
                         mark(&scores);
-                        scores
-                    } else {
-                        stored(model.name())
-                    };
-                    has_selector |= explains_selections(&scores);
+                    }
+                    has_selector |= is_selector;
                 }
                 if has_selector {
                     draws.selections.extend(&selected);
                 }
                 // A model that scored only the random controls may have made the selections. The
-                // exception is a challenger from a file, beside a model that the results name.
-                let is_beside_named_model = !named.is_empty() && !selection.is_by_model();
+                // exception is a challenger from a file, beside a known selector.
+                let is_beside_selector =
+                    has_selector || !named.is_empty() && !selection.is_by_model();
                 let may_be_selector = |model: &Candidate| {
                     let is_recorded = model.external().is_some_and(External::reads_stored_scores);
                     let has_no_selections =
-                        !named.contains(model.name()) && (is_recorded || !is_beside_named_model);
+                        !named.contains(model.name()) && (is_recorded || !is_beside_selector);
                     (Some(model.name()) == name || has_no_selections)
                         && model.model().is_none()
                         && matches!(stored(model.name()), [None, Some(_)])
                 };
-                let is_unverifiable = models.iter().any(may_be_selector);
+                let partly_scored = Vec::from_iter(models.iter().filter(|it| may_be_selector(it)));
+                let is_unverifiable = !partly_scored.is_empty();
                 if is_unverifiable {
+                    draws.partly_scored.extend(partly_scored.into_iter().map(Candidate::title));
                     draws.unverifiable.extend(&random);
                     draws.selections.extend(&selected);
                 }
@@ -185,6 +188,9 @@ fn may_be_by_model(selection: &Selection) -> bool {
 /// Whether a model's scores of the selections and of the random controls show it as the selector.
 fn explains_selections(scores: &[Option<Vec<Scored>>; 2]) -> bool {
     let [Some(selected), Some(random)] = scores else { return false };
+    if random.len() < MIN_SELECTIONS {
+        return false;
+    }
     let mut random = Vec::from_iter(random.iter().map(|it| it.score));
     let rank = (random.len() as f64 * SELECTOR_QUANTILE) as usize;
     let level = *random.select_nth_unstable_by(rank, f64::total_cmp).1;
@@ -201,7 +207,10 @@ impl Draws {
             0 if !(is_comparison || self.is_doubtful) || self.unchecked.is_empty() => return None,
             0 => "If they were not, the figures hold only for the declarations that were left."
                 .into(),
-            count => format!("The test therefore leaves out {count} random controls."),
+            count => format!(
+                "The {} has scores only for the {count} random controls, so the test leaves them out.",
+                Vec::from_iter(self.partly_scored.iter().cloned()).join(" and the ")
+            ),
         };
         let message = format!(
             "The node cannot check that the random controls were drawn before the selections of \

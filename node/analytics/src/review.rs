@@ -342,7 +342,8 @@ fn test_models(
     } else if let Some(model) = unscored_model.filter(|_| needed.is_some()) {
         needed = None;
         let message = format!(
-            "No control has a score of the {}. Name that model first, and supply its scores.",
+            "No control has a score of the {}. A comparison takes only the first model's scores from a \
+             file, and needs the second model's scores in the control results.",
             model.title()
         );
         warnings.push(Warning::new("no-common-scores", message));

@@ -262,6 +262,19 @@ fn a_models_selections_are_no_fair_cases_under_another_reason() {
 }
 
 #[test]
+fn a_few_random_controls_among_the_rest_are_detected_under_another_reason() {
+    let selection = json!({"reason": "risk-rule", "model": "old/1", "score": "its own"});
+    let (history, scores, _) = simulate_selections(|_| false, Some(&selection));
+    let models = vec![external("new/1", 0, None), external("old/1", 1, None)];
+    let period = Period { from: None, until: Date::parse("2025-01-25") };
+    let period = (period, Date::parse("2025-12-31").unwrap());
+    let data = (history.snapshot(), &PublishedTables::default());
+    let review = Assignment::new(OWN, data, models, period, Some(&scores)).run().unwrap();
+    assert_eq!((review.cases, review.difference), (0, None));
+    assert!(codes(review.warnings).contains(&"random-among-the-rest".into()));
+}
+
+#[test]
 fn a_model_without_any_score_needs_scores_and_not_more_controls() {
     let (history, scores, _) = simulate_selections(|_| true, None);
     let models = vec![external("new/1", 0, None), external("unused/1", 1, None)];

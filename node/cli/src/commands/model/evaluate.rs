@@ -140,7 +140,7 @@ fn holdout_note(model: &ReviewedModel) -> Option<String> {
 }
 
 /// Returns the warnings that explain why a comparison abstains.
-fn obstacles(review: &Review) -> impl Iterator<Item = &Warning> {
+pub(super) fn obstacles(review: &Review) -> impl Iterator<Item = &Warning> {
     let is_obstacle =
         |it: &&Warning| [OUTDATED_STAND_IN, AMONG_THE_REST, UNCHECKED_DRAW].contains(&&*it.code);
     review.warnings.iter().filter(is_obstacle).filter(|_| review.difference.is_none())

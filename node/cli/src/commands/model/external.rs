@@ -180,7 +180,11 @@ async fn add_test(
         "nothing was registered: a test needs both findings and clean results. {}",
         evaluate::describe_cases(&review)
     );
-    let hint = "score more controls that are newer than the training records, or register without --scores";
+    let obstacles = Vec::from_iter(evaluate::obstacles(&review).map(|it| it.message.as_str()));
+    let hint = match obstacles.is_empty() {
+        true => "score more controls that are newer than the training records, or register without --scores".into(),
+        false => format!("{} You can also register without --scores.", obstacles.join(" ")),
+    };
     ensure!(card.evaluation.is_some(), Failure::failed("invalid-model", message, hint));
     card.warnings.extend(review.warnings);
     Ok(())
