@@ -1,5 +1,7 @@
 //! Describes lost transactions for the officers who must repeat them.
 
+use std::collections::BTreeSet;
+
 use precinto_core::cuts::{Loss, LostTransaction};
 use precinto_protocol::{
     aeo::{
@@ -47,22 +49,31 @@ const HEADINGS: [(Section, &str); 4] = [
     (
         Section::Urgent,
         "Repeat these first: suspensions, revocations, withholdings, withdrawn consents, erasures, \
-         ended agreements and changes of keys",
+         ended agreements and changes of keys, each with the other changes of its subject",
     ),
     (Section::Other, "Other transactions"),
     (Section::Declared, "The nodes' declarations of erasure, which no officer repeats"),
     (Section::Rejected, "Rejected transactions, which had no effect"),
 ];
 
-fn section(transaction: &LostTransaction) -> Section {
+/// Returns a transaction's section. All changes of an urgent subject stay together and in order: a
+/// suspension cannot be repeated before its certification, and a later change may undo it.
+fn section(transaction: &LostTransaction, urgent_subjects: &BTreeSet<String>) -> Section {
+    let has_urgent_subject =
+        |it: &Event| subject(it).is_some_and(|it| urgent_subjects.contains(&it));
     let is_declaration =
         |it: &Event| it.contract == "agreements" && it.topic.ends_with("destroyed");
     match transaction.record.as_ref().map(|it| &it.outcome) {
         Some(Outcome::Rejected { .. }) => Section::Rejected,
         _ if transaction.events.iter().any(is_urgent) => Section::Urgent,
         _ if transaction.events.iter().any(is_declaration) => Section::Declared,
+        _ if transaction.events.iter().any(has_urgent_subject) => Section::Urgent,
         _ => Section::Other,
     }
+}
+
+fn subject(event: &Event) -> Option<String> {
+    subject_and_reason(event).map(|(subject, _)| subject)
 }
 
 fn is_urgent(event: &Event) -> bool {
@@ -76,7 +87,13 @@ fn is_urgent(event: &Event) -> bool {
 /// Returns the summary and the whole list. The summary names no operator and no record, because
 /// every account can read it.
 pub(super) fn describe(epoch: u64, loss: &Loss) -> (String, String) {
-    let of_section = |wanted| loss.transactions.iter().filter(move |it| section(it) == wanted);
+    let events = loss.transactions.iter().flat_map(|it| &it.events);
+    let urgent_subjects =
+        BTreeSet::from_iter(events.filter(|it| is_urgent(it)).filter_map(subject));
+    let sections = Vec::from_iter(loss.transactions.iter().map(|it| section(it, &urgent_subjects)));
+    let of_section = |wanted| {
+        loss.transactions.iter().zip(&sections).filter(move |it| *it.1 == wanted).map(|it| it.0)
+    };
     let mut summary = format!(
         "the recovery that started epoch {epoch} discarded transactions that this node held: {} in \
          all, and {} urgent",
@@ -88,7 +105,8 @@ pub(super) fn describe(epoch: u64, loss: &Loss) -> (String, String) {
     }
     let mut text = format!(
         "T{}.\nEach member repeats its own transactions, section by section. All times are UTC.\n\
-         An amendment shows the resulting terms. Unpublished identifiers and private records are not on the ledger: take them from your own files.\n",
+         An amendment shows the resulting terms. The column OPERATOR of `precinto aeo list` has each firm's tag.\n\
+         Take unpublished identifiers, private records and the grounds of withholdings from your own files.\n",
         &summary[1..]
     );
     for (wanted, heading) in HEADINGS {
@@ -115,7 +133,7 @@ fn line(transaction: &LostTransaction) -> String {
 fn time(time_ms: u64) -> String {
     let seconds = time_ms / 1000 % 86_400;
     let day = Date::of_ms(time_ms);
-    format!("{day} {:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
+    format!("{day}T{:02}:{:02}:{:02}Z", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
 /// Describes an event by its subject, its change and its reason.
@@ -150,11 +168,10 @@ fn subject_and_reason(event: &Event) -> Option<(String, Option<String>)> {
     Some(match (&*event.contract, &*event.topic) {
         (_, "aeo.withheld" | "aeo.lifted") => {
             let decision: Withholding = cbor::decode(payload).ok()?;
-            let reason = match decision.is_automatic() {
-                true => "automatic, for a linked operator".into(),
-                false => with_reference(decision.class.to_string(), &decision.reference),
-            };
-            let reason = format!("{reason}, effective {}", time(decision.effective_ms));
+            // The class and the reference on the ledger are placeholders for the private grounds.
+            let kind =
+                if decision.is_automatic() { "automatic, for a linked operator, " } else { "" };
+            let reason = format!("{kind}effective {}", time(decision.effective_ms));
             (format!("benefits of the operator with the tag {}", decision.operator), Some(reason))
         }
         (_, "aeo.proposed" | "aeo.declined") => {
@@ -213,7 +230,7 @@ fn terms(Authorization { valid_from, terms, .. }: &Authorization) -> String {
 #[cfg(test)]
 mod tests {
     use precinto_protocol::{
-        aeo::{AeoStatus, AeoType, Person, SupplyChainRole, Terms},
+        aeo::{AeoStatus, AeoType, Person, ReasonClass, SupplyChainRole, Terms},
         hash::Hash,
         identity::KeyId,
         transaction::TransactionId,
@@ -247,6 +264,24 @@ mod tests {
             Vec::from_iter(effects.map(|it| it.0)),
             ["seals: withdrawn", "a call of seals.fit", "seals: broken\u{fffd}"]
         );
+    }
+
+    #[test]
+    fn a_withholding_does_not_show_its_placeholders_as_grounds() {
+        let decision = Withholding {
+            operator: Hash::ZERO,
+            party: "br-rfb".into(),
+            is_withheld: true,
+            effective_ms: 0,
+            class: ReasonClass::Examination,
+            reference: "not-published/c4e7eb117367a1fe".into(),
+            result: None,
+            by: Person { key_id: KeyId(Hash::ZERO), pseudonym: None },
+        };
+        let payload = cbor::encode(&decision);
+        let effect =
+            effect(&Event { contract: "aeo".into(), topic: "aeo.withheld".into(), payload });
+        assert!(effect.ends_with(": withheld (effective 1970-01-01T00:00:00Z)"), "{effect}");
     }
 
     #[test]
@@ -284,10 +319,14 @@ mod tests {
             Event { contract: "aeo".into(), topic: "aeo.amended".into(), payload }
         };
         assert_eq!([true, false].map(|it| is_urgent(&amendment(it))), [false, true]);
+        let lost =
+            |consent| LostTransaction { events: vec![amendment(consent)], ..transaction(None) };
+        let loss = Loss { transactions: vec![lost(true), lost(false)], unknown_blocks: 0 };
+        assert!(describe(1, &loss).0.ends_with("2 urgent"), "a subject's changes stay together");
         let effect = effect(&amendment(false));
         assert!(effect.starts_with("authorization UY-4: amended (AEO"), "{effect}");
         assert!(
-            effect.ends_with("from 1970-01-01, without consent, effective 1970-01-02 01:00:00)"),
+            effect.ends_with("from 1970-01-01, without consent, effective 1970-01-02T01:00:00Z)"),
             "{effect}"
         );
     }

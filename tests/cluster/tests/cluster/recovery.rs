@@ -102,13 +102,13 @@ async fn the_losses_are_listed_until_they_are_acknowledged(
 ) {
     let list = network.node(4).directory().join("lost-epoch-1.txt");
     let list = fs::read_to_string(list).unwrap();
-    let first = list.lines().find(|line| line.starts_with("  ")).unwrap();
-    let id = suspension["id"].as_str().unwrap();
-    assert!(first.contains("br-rfb: authorization N-STRUCK: suspended (security, effective 2"));
-    assert!(
-        first.ends_with(&format!("[transaction {id}]")) && list.contains("BEYOND: certified"),
-        "{list}"
-    );
+    let lines = Vec::from_iter(list.lines().filter(|line| line.starts_with("  ")));
+    let expected =
+        ["N-STRUCK: certified", "N-STRUCK: suspended (security, ", "N-BEYOND: certified"];
+    for (index, change) in expected.into_iter().enumerate() {
+        assert!(lines[index].contains(&format!("br-rfb: authorization {change}")), "{list}");
+    }
+    assert!(lines[1].contains(suspension["id"].as_str().unwrap()), "{list}");
 
     let node = network.node(4).url();
     let shell = shell(network);
