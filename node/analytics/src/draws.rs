@@ -131,9 +131,12 @@ pub(crate) fn check(
             _ => {
                 // The selections may be those of a known model. If they are not, a complete draw
                 // still has controls that this model scores as it scores the selections.
+                let results = random.iter().filter_map(|it| cases[*it].result);
+                let scoring = BTreeSet::from_iter(results.flat_map(ControlResult::named_models));
+                let model_of = |name: &str| models.iter().find(|it| it.name() == name);
+                let untested = scoring.iter().filter(|it| model_of(it).is_none());
                 let mut has_selector = false;
-                for model in models {
-                    let scores = scores_of(model);
+                for scores in models.iter().map(scores_of).chain(untested.map(|it| stored(it))) {
                     let is_selector = explains_selections(&scores);
                     if is_selector || random.len() >= MIN_CONTROLS_FOR_GUESS {
                         mark(&scores);
@@ -162,11 +165,10 @@ pub(crate) fn check(
                     draws.unverifiable.extend(&random);
                     draws.selections.extend(&selected);
                 }
-                let results = random.iter().filter_map(|it| cases[*it].result);
-                let is_doubtful =
-                    BTreeSet::from_iter(results.flat_map(ControlResult::named_models))
-                        .into_iter()
-                        .any(|it| !named.contains(it) && matches!(stored(it), [None, Some(_)]));
+                let is_doubtful = scoring.iter().any(|it| {
+                    let is_challenger = has_selector && model_of(it).is_some();
+                    !is_challenger && !named.contains(it) && matches!(stored(it), [None, Some(_)])
+                });
                 draws.is_doubtful |= is_doubtful;
                 if (is_unverifiable || is_doubtful || selection.is_by_model())
                     && !random.iter().all(|it| draws.among_the_rest.contains(it))

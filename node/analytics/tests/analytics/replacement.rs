@@ -272,6 +272,10 @@ fn a_few_random_controls_among_the_rest_are_detected_under_another_reason() {
     let review = Assignment::new(OWN, data, models, period, Some(&scores)).run().unwrap();
     assert_eq!((review.cases, review.difference), (0, None));
     assert!(codes(review.warnings).contains(&"random-among-the-rest".into()));
+
+    // The selector's stored scores show the draw even if that model is not in the test.
+    let alone = self::review(&history, vec![external("new/1", 0, None)], Some(&scores));
+    assert!(alone.cases == 0 && codes(alone.warnings).contains(&"random-among-the-rest".into()));
 }
 
 #[test]
