@@ -105,7 +105,8 @@ pub(super) fn describe(epoch: u64, loss: &Loss) -> (String, String) {
     }
     let mut text = format!(
         "T{}.\nEach member repeats its own transactions, section by section. All times are UTC.\n\
-         An amendment shows the resulting terms. The column OPERATOR of `precinto aeo list` has each firm's tag.\n\
+         An amendment shows the resulting terms. A line after a scheduled change may be its cancellation: repeat it as it stands.\n\
+         The column OPERATOR of `precinto aeo list` has the start of each firm's tag.\n\
          Take unpublished identifiers, private records and the grounds of withholdings from your own files.\n",
         &summary[1..]
     );
