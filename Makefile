@@ -51,7 +51,7 @@ properties: ## run the property tests with new seeds (ROUNDS=n, SEED=s)
 	@scripts/properties.sh $(or $(ROUNDS),10) $(SEED)
 
 advice: ## check the advice on retraining in 160 simulations with real models
-	@. scripts/env.sh && cargo test --workspace --test analytics -- --ignored --nocapture the_advice
+	@bash -c '. scripts/env.sh && cargo test --workspace --test analytics -- --ignored --nocapture the_advice'
 
 simulate: ## run simulated networks with faults: make simulate SEEDS=0..1000
 	@scripts/simulate.sh --seeds $(or $(SEEDS),0..100)
