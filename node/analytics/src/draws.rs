@@ -7,7 +7,10 @@
 //! If the draw comes first, some random controls are *high*: they score as the model's selections
 //! do. A long run of random controls without a high one shows a draw among the rest.
 
-use std::{collections::BTreeSet, ops::Range};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 use precinto_protocol::aeo::Date;
 
@@ -21,9 +24,6 @@ pub const AMONG_THE_REST: &str = "random-among-the-rest";
 
 /// The code of the warning that the check lacks scores.
 pub const UNCHECKED_DRAW: &str = "unchecked-draw";
-
-const REMEDY: &str = "The check needs the model's scores for the selected controls too. Write its \
-    name and score into every control result, or supply a file with the scores of all controls.";
 
 /// The scores of a model that does not seem to be the selector are tried only on this many random
 /// controls, because fewer often have no high one by chance.
@@ -48,6 +48,9 @@ const MAX_RUN_CHANCE: f64 = 0.001;
 /// controls.
 const SELECTOR_QUANTILE: f64 = 0.9;
 
+/// A warning names the missing scores of at most this many models, so that it fits on a card.
+const MAX_REMEDIES: usize = 2;
+
 /// A control with the score of the selecting model.
 struct Scored {
     /// Index of the case.
@@ -66,8 +69,11 @@ pub(crate) struct Draws {
     pub(crate) unverifiable: BTreeSet<usize>,
     /// The indices of the selections that a model has made or may have made, whatever their reason.
     pub(crate) selections: BTreeSet<usize>,
-    /// The titles of the models whose missing scores make those random controls unverifiable.
-    partly_scored: BTreeSet<String>,
+    /// The names of the models whose scores the check needs, each with the kind of the controls
+    /// that have none.
+    missing_scores: BTreeMap<String, &'static str>,
+    /// The name of the model whose scores come from a file.
+    supplied_model: Option<String>,
     /// Whether a model scored the random controls, but none of the selections.
     is_doubtful: bool,
     /// The selecting models without scores. `None` stands for selections that name no model.
@@ -81,7 +87,10 @@ pub(crate) fn check(
     models: &[Candidate],
     recompute: impl Fn(&Model) -> Vec<f64>,
 ) -> Draws {
-    let mut draws = Draws::default();
+    let supplied =
+        models.iter().filter_map(Candidate::external).find(|it| !it.reads_stored_scores());
+    let mut draws =
+        Draws { supplied_model: supplied.map(|it| it.name.clone()), ..Draws::default() };
     let selections = || cases.iter().map(|case| Some(&case.result?.selection));
     let selectors = BTreeSet::from_iter(selections().flatten().filter(|it| may_be_by_model(it)));
     let named = BTreeSet::from_iter(selectors.iter().filter_map(|it| it.model_name()));
@@ -158,22 +167,30 @@ pub(crate) fn check(
                         && model.model().is_none()
                         && matches!(stored(model.name()), [None, Some(_)])
                 };
-                let partly_scored = Vec::from_iter(models.iter().filter(|it| may_be_selector(it)));
-                let is_unverifiable = !partly_scored.is_empty();
-                if is_unverifiable {
-                    draws.partly_scored.extend(partly_scored.into_iter().map(Candidate::title));
+                let partly_scored = models.iter().filter(|it| may_be_selector(it));
+                let mut unscored = Vec::from_iter(partly_scored.map(Candidate::name));
+                if !unscored.is_empty() {
                     draws.unverifiable.extend(&random);
                     draws.selections.extend(&selected);
                 }
-                let is_doubtful = scoring.iter().any(|it| {
+                let doubtful = Vec::from_iter(scoring.iter().copied().filter(|it| {
                     let is_challenger = has_selector && model_of(it).is_some();
                     !is_challenger && !named.contains(it) && matches!(stored(it), [None, Some(_)])
-                });
-                draws.is_doubtful |= is_doubtful;
-                if (is_unverifiable || is_doubtful || selection.is_by_model())
+                }));
+                draws.is_doubtful |= !doubtful.is_empty();
+                unscored.extend(doubtful.into_iter().chain(name));
+                if (!unscored.is_empty() || selection.is_by_model())
                     && !random.iter().all(|it| draws.among_the_rest.contains(it))
                 {
                     draws.unchecked.insert(name.map(String::from));
+                    for name in unscored {
+                        let kind = match stored(name) {
+                            [None, Some(_)] => "selected",
+                            [Some(_), None] => "random",
+                            _ => "selected and random",
+                        };
+                        draws.missing_scores.insert(name.into(), kind);
+                    }
                 }
             }
         }
@@ -209,16 +226,46 @@ impl Draws {
             0 if !(is_comparison || self.is_doubtful) || self.unchecked.is_empty() => return None,
             0 => "If they were not, the figures hold only for the declarations that were left."
                 .into(),
-            count => format!(
-                "The {} has scores only for the {count} random controls, so the test leaves them out.",
-                Vec::from_iter(self.partly_scored.iter().cloned()).join(" and the ")
-            ),
+            count => format!("The test leaves the {count} random controls out."),
         };
         let message = format!(
             "The node cannot check that the random controls were drawn before the selections of \
-             {selectors}. {effect} {REMEDY}"
+             {selectors}. {effect} {}",
+            self.remedy()
         );
         Some(Warning::new(UNCHECKED_DRAW, message))
+    }
+
+    /// Returns the warning for a verdict that leaves out so many random `controls` without a check.
+    pub(crate) fn unverifiable_warning(&self, controls: u64) -> Option<Warning> {
+        let message = format!(
+            "{controls} random controls are left out, because the node cannot check that they were \
+             drawn before the selections. {}",
+            self.remedy()
+        );
+        (controls > 0).then(|| Warning::new(UNCHECKED_DRAW, message))
+    }
+
+    /// Says which scores are missing, and where to add them.
+    fn remedy(&self) -> String {
+        let describe = |(name, kind): (&String, &&str)| match &self.supplied_model {
+            Some(supplied) if supplied == name => format!(
+                "The file of scores lacks {kind} controls, and the scores in the control results do \
+                 not count for the file's model. Add those controls to the file."
+            ),
+            Some(_) => format!(
+                "The control results lack scores of {name} for {kind} controls, and the file of \
+                 scores does not count for that model. Write its name and score into every result."
+            ),
+            None => format!(
+                "The control results lack scores of {name} for {kind} controls. Write its name and \
+                 score into every result, or test that model with a file of all its scores."
+            ),
+        };
+        if self.missing_scores.is_empty() {
+            return "Write the selecting model's name and score into every control result.".into();
+        }
+        Vec::from_iter(self.missing_scores.iter().take(MAX_REMEDIES).map(describe)).join(" ")
     }
 }
 
@@ -264,15 +311,6 @@ fn high_level(selected: &[Scored], day: Date) -> f64 {
     let median = *scores.select_nth_unstable_by(nearest.len() / 2, f64::total_cmp).1;
     let lowest_of_day = selected[start..end].iter().map(|it| it.score).reduce(f64::min);
     lowest_of_day.map_or(median, |lowest| median.max(lowest))
-}
-
-/// Returns the warning for a verdict that leaves out so many random `controls` without a check.
-pub(crate) fn unverifiable_warning(controls: u64) -> Option<Warning> {
-    let message = format!(
-        "{controls} random controls are left out, because the node cannot check that they were \
-         drawn before the selections. {REMEDY}"
-    );
-    (controls > 0).then(|| Warning::new(UNCHECKED_DRAW, message))
 }
 
 /// Returns the warning for a test that leaves out so many random `controls`.

@@ -273,7 +273,7 @@ fn test_models(
                 .zip(predictions.iter().map(|it| Some(it.scores[OVERALL])))
                 .collect(),
         };
-        let mut judgement = Judgement::new(&scored, model, today);
+        let mut judgement = Judgement::new(&scored, model, &draws, today);
         if is_stand_in(index) {
             judgement.limit_to_stand_in(model);
         }

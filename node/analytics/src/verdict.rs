@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Candidate, External, Window,
     card::{Estimate, Evaluation, Method, Metrics, Warning},
-    draws::{among_the_rest_warning, unverifiable_warning},
+    draws::{Draws, among_the_rest_warning},
     evaluation::{Case, FEW_TEST_FINDINGS},
     fairness::IN_USE_DAYS,
     metrics::{Ranking, estimate_metrics},
@@ -186,7 +186,12 @@ impl fmt::Display for RecentCases {
 
 impl Judgement {
     /// Judges a model's scores of `cases`, which are sorted by day.
-    pub(crate) fn new(cases: &[ScoredCase<'_>], model: &Candidate, today: Date) -> Judgement {
+    pub(crate) fn new(
+        cases: &[ScoredCase<'_>],
+        model: &Candidate,
+        draws: &Draws,
+        today: Date,
+    ) -> Judgement {
         let title = model.title();
         let mut judgement = Judgement::from_ranking(cases, model, false);
         let lacks_scores = judgement.recent.excess_unscored.is_some();
@@ -230,7 +235,8 @@ impl Judgement {
         let [among_the_rest, unverifiable] = [true, false].map(|wanted| {
             left_out.clone().filter(|it| it.0.fairness.is_among_the_rest == wanted).count() as u64
         });
-        let causes = [among_the_rest_warning(among_the_rest), unverifiable_warning(unverifiable)];
+        let causes =
+            [among_the_rest_warning(among_the_rest), draws.unverifiable_warning(unverifiable)];
         judgement.warnings.extend(causes.into_iter().flatten().map(|warning| Warning {
             message: format!("In the newest {IN_USE_DAYS} days, {}", warning.message),
             ..warning

@@ -253,6 +253,59 @@ fn a_model_with_scores_only_for_the_random_controls_is_not_judged_on_an_unchecke
     }
 }
 
+/// Returns one day's controls: `selected` ones with high scores, and `random` ones with low scores.
+/// Each has the reason `risk-rule` or `random`, and the score of `old/1`.
+fn selected_and_random(selected: u32, random: u32) -> Vec<Value> {
+    let control = |at: u32| {
+        let (reason, score) = if at < selected { ("risk-rule", 0.9) } else { ("random", 0.1) };
+        control(at, 0, at.is_multiple_of(2), (reason, "old/1", score + f64::from(at) / 1e4))
+    };
+    (0..selected + random).map(control).collect()
+}
+
+/// Returns the scores of `controls`, as a file supplies them.
+fn file_of(controls: &[Value]) -> BTreeMap<Fingerprint, f64> {
+    let entry = |it: &Value| {
+        let score: f64 = it["selection"]["score"].as_str().unwrap().parse().unwrap();
+        (Fingerprint::from_record(&input(OWN, it).record), score)
+    };
+    controls.iter().map(entry).collect()
+}
+
+fn remove_models(controls: &mut [Value]) {
+    for it in controls {
+        it["selection"] = json!({"reason": it["selection"]["reason"]});
+    }
+}
+
+#[test]
+fn an_unchecked_draw_asks_only_for_the_scores_that_are_missing() {
+    let assert_asks = |warnings: &[Warning], expected: &str, unexpected: &str| {
+        let message = &warnings.iter().find(|it| it.code == "unchecked-draw").unwrap().message;
+        assert!(message.contains(expected) && !message.contains(unexpected), "{message}");
+    };
+    // The results have all scores, but a file with only the random controls replaces them.
+    let mut controls = selected_and_random(30, 30);
+    let [whole_file, random_file] = [&controls[..], &controls[30..]].map(file_of);
+    let replaced =
+        review(&history(&controls), vec![external("old/1", 0, None)], Some(&random_file));
+    for warnings in [&replaced.warnings, &replaced.models[0].judgement.warnings] {
+        assert_asks(warnings, "The file of scores lacks selected controls", "Write");
+    }
+
+    // At a registration, the file has all scores, but they do not count as those of `old/1`.
+    remove_models(&mut controls[..30]);
+    let history = history(&controls);
+    let lack = "The control results lack scores of old/1 for selected controls";
+    // One high random control shows that the draw came first.
+    let mut file = whole_file;
+    file.extend(random_file.keys().take(1).map(|record| (*record, 1.0)));
+    let registered = review(&history, vec![external("", 0, None)], Some(&file));
+    assert_asks(&registered.warnings, lack, "a file");
+    let stored = review(&history, vec![external("old/1", 1, None)], None);
+    assert_asks(&stored.warnings, lack, "The file");
+}
+
 #[test]
 fn a_models_selections_are_no_fair_cases_under_another_reason() {
     let selection = json!({"reason": "risk-rule", "model": "old/1", "score": "its own"});
