@@ -15,8 +15,11 @@ use std::{
 use precinto_protocol::aeo::Date;
 
 use crate::{
-    Candidate, ControlResult, External, Model, PackedResult, card::Warning, evaluation::Case,
-    fairness::IN_USE_DAYS, label::Selection,
+    Candidate, ControlResult, External, Model, PackedResult,
+    card::Warning,
+    evaluation::Case,
+    fairness::{IN_USE_DAYS, ModelUse},
+    label::Selection,
 };
 
 /// The code of the warning.
@@ -24,6 +27,9 @@ pub const AMONG_THE_REST: &str = "random-among-the-rest";
 
 /// The code of the warning that the check lacks scores.
 pub const UNCHECKED_DRAW: &str = "unchecked-draw";
+
+/// The code of the warning that a test leaves out controls that a model may have selected.
+pub const UNCHECKED_SELECTIONS: &str = "unchecked-selections";
 
 /// The scores of a model that does not seem to be the selector are tried only on this many random
 /// controls, because fewer often have no high one by chance.
@@ -48,6 +54,10 @@ const MAX_RUN_CHANCE: f64 = 0.001;
 /// controls.
 const SELECTOR_QUANTILE: f64 = 0.9;
 
+/// On fewer than [`MIN_SELECTIONS`] controls of a kind, such scores cast doubt on the selections if
+/// an unrelated model has at most this chance to give them.
+const MAX_SELECTOR_CHANCE: f64 = 0.001;
+
 /// A warning names the missing scores of at most this many models, so that it fits on a card.
 const MAX_REMEDIES: usize = 2;
 
@@ -69,6 +79,9 @@ pub(crate) struct Draws {
     pub(crate) unverifiable: BTreeSet<usize>,
     /// The indices of the selections that a model has made or may have made, whatever their reason.
     pub(crate) selections: BTreeSet<usize>,
+    /// The indices of the `selections` that count as such only because the check has too few
+    /// controls or scores to decide.
+    undecided: BTreeSet<usize>,
     /// The names of the models whose scores the check needs, each with the kind of the controls
     /// that have none.
     missing_scores: BTreeMap<String, &'static str>,
@@ -106,8 +119,7 @@ pub(crate) fn check(
         };
         let random = (0..cases.len()).filter(|it| cases[*it].is_random() && is_in_use(*it));
         let random = Vec::from_iter(random);
-        let needed_selections = MIN_SELECTIONS.max(random.len() / MAX_CONTROLS_PER_SELECTION);
-        if random.is_empty() || selected.len() < needed_selections {
+        if selected.len() < random.len() / MAX_CONTROLS_PER_SELECTION {
             continue;
         }
         // Returns the scores of the selections and of the random controls, if most have one.
@@ -127,6 +139,37 @@ pub(crate) fn check(
             }
             (scores, _) => scores,
         };
+        if !selection.is_by_model() {
+            // Few controls cannot show who selected them. They are in doubt if their results name a
+            // model, or if a model that was already trained scores them as its selections.
+            let has_few = random.len().min(selected.len()) < MIN_SELECTIONS;
+            let last_day = day(selected[selected.len() - 1]);
+            let is_suspect = |model: &Candidate| {
+                // An external model may have scored only few of many controls.
+                (has_few || model.external().is_some())
+                    && model.first_day_after_training() <= last_day
+                    && selector_chance(&scores_of(model)).is_some_and(|it| it < MAX_SELECTOR_CHANCE)
+            };
+            if !random.is_empty() && models.iter().any(is_suspect) {
+                draws.undecided.extend(&selected);
+            }
+            let named_model = |index: usize| cases[index].result?.named_model.as_deref();
+            for name in BTreeSet::from_iter(selected.iter().filter_map(|it| named_model(*it))) {
+                let is_built_in = models.iter().any(|it| it.name() == name && it.model().is_some());
+                let scores = random.iter().filter_map(|it| cases[*it].result?.external_score(name));
+                let lacks_scores = !has_few && !is_built_in && scores.count() < MIN_SELECTIONS;
+                if lacks_scores {
+                    draws.missing_scores.insert(name.into(), "random");
+                }
+                if has_few || lacks_scores {
+                    let naming = selected.iter().filter(|it| named_model(**it) == Some(name));
+                    draws.undecided.extend(naming);
+                }
+            }
+        }
+        if random.is_empty() || selected.len() < MIN_SELECTIONS {
+            continue;
+        }
         let mut mark = |scores: &[Option<Vec<Scored>>; 2]| {
             let [Some(of_selected), Some(of_random)] = scores else { return };
             for run in runs_without_high_controls(of_selected, of_random) {
@@ -196,6 +239,16 @@ pub(crate) fn check(
         }
     }
     draws.unverifiable.retain(|it| !draws.among_the_rest.contains(it));
+    // The cases of a training do not state yet whether a model was in use.
+    let reasons = cases.iter().filter_map(|it| Some((it.consignment.day, &it.result?.selection)));
+    let model_use = ModelUse::new(reasons);
+    draws.undecided.retain(|index| {
+        let case = &cases[*index];
+        !draws.selections.contains(index)
+            && case.fairness.is_fair()
+            && model_use.fairness(case.consignment.day, &Selection::Other).is_fair()
+    });
+    draws.selections.extend(&draws.undecided);
     draws
 }
 
@@ -206,14 +259,26 @@ fn may_be_by_model(selection: &Selection) -> bool {
 
 /// Whether a model's scores of the selections and of the random controls show it as the selector.
 fn explains_selections(scores: &[Option<Vec<Scored>>; 2]) -> bool {
-    let [Some(selected), Some(random)] = scores else { return false };
-    if random.len() < MIN_SELECTIONS {
-        return false;
-    }
+    scores[1].as_ref().is_some_and(|random| random.len() >= MIN_SELECTIONS)
+        && selector_chance(scores).is_some()
+}
+
+/// Returns `None` unless a model scores most selections above [`SELECTOR_QUANTILE`] of the random
+/// controls, of which there must be one. Otherwise returns an upper bound for the chance that
+/// scores in a random order put so many selections there.
+fn selector_chance(scores: &[Option<Vec<Scored>>; 2]) -> Option<f64> {
+    let [Some(selected), Some(random)] = scores else { return None };
     let mut random = Vec::from_iter(random.iter().map(|it| it.score));
     let rank = (random.len() as f64 * SELECTOR_QUANTILE) as usize;
     let level = *random.select_nth_unstable_by(rank, f64::total_cmp).1;
-    2 * selected.iter().filter(|it| it.score > level).count() > selected.len()
+    let high = selected.iter().filter(|it| it.score > level).count();
+    // Any `high` of the top positions may hold the selections, and the others random controls.
+    let positions = high + random.len() - 1 - rank;
+    let factor = |taken: usize| {
+        let choices = (positions - taken) as f64 / (high - taken) as f64;
+        choices * (selected.len() - taken) as f64 / (selected.len() + random.len() - taken) as f64
+    };
+    (2 * high > selected.len()).then(|| (0..high).map(factor).product())
 }
 
 impl Draws {
@@ -244,6 +309,24 @@ impl Draws {
             self.remedy()
         );
         (controls > 0).then(|| Warning::new(UNCHECKED_DRAW, message))
+    }
+
+    /// Returns the warning for a test that leaves out controls whose selector is undecided.
+    pub(crate) fn undecided_warning(&self) -> Option<Warning> {
+        let count = self.undecided.len();
+        let remedy = match self.missing_scores.is_empty() {
+            true => {
+                "Make more random controls, and file a model's selections with the reason model."
+                    .into()
+            }
+            false => self.remedy(),
+        };
+        let message = format!(
+            "{count} controls are left out, because a model may have selected them under another \
+             reason, such as risk-rule. To decide that, the node needs {MIN_SELECTIONS} such controls \
+             and {MIN_SELECTIONS} scored random controls of the same period. {remedy}"
+        );
+        (count > 0).then(|| Warning::new(UNCHECKED_SELECTIONS, message))
     }
 
     /// Says which scores are missing, and where to add them.

@@ -77,7 +77,7 @@ pub struct ControlResult {
     /// The scores that a risk system gave the consignment, each with the name of its model.
     #[n(12)]
     scores: Vec<(String, f64)>,
-    /// The model that a random control names, with or without a score.
+    /// The model that the result names, with or without a score, unless its reason is `model`.
     #[n(14)]
     pub(crate) named_model: Option<String>,
 }
@@ -208,7 +208,7 @@ impl ControlResult {
             outcome: outcome(document),
             irregularities: entries(&document["irregularities"]).map(irregularity).collect(),
             recovered: Money::read(&document["recovered"]),
-            named_model: name.filter(|_| selection == Selection::Random).map(String::from),
+            named_model: name.filter(|_| !selection.is_by_model()).map(String::from),
             selection,
             seed: u64::from_le_bytes(seed),
             scores: name

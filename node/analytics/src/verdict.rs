@@ -206,6 +206,11 @@ impl Judgement {
         if let Some((verdict, selections)) = Selections::verdict_from_hit_rates(cases, model) {
             judgement.apply_hit_rates(verdict, selections, &title);
         }
+        if judgement.verdict == Verdict::TooFewCases
+            && let Some(cause) = draws.undecided_warning()
+        {
+            judgement.summary += &format!(" {}", cause.message);
+        }
         let newest = cases.last().map_or(today, |(case, _)| case.consignment.day);
         if judgement.verdict == Verdict::Works && newest.0 + MAX_AGE_DAYS < today.0 {
             judgement.verdict = Verdict::TooFewCases;

@@ -44,7 +44,13 @@ export const Warnings = ({ warnings, name }: { warnings: Warning[]; name: string
     <Message key={index} tone="suspended" translationKey={["warning", code]} name={name} message={message} />
   ));
 
-const ABOUT_ONE_TEST = ["missing-scores", "outdated-stand-in", "random-among-the-rest", "unchecked-draw"];
+const ABOUT_ONE_TEST = [
+  "missing-scores",
+  "outdated-stand-in",
+  "random-among-the-rest",
+  "unchecked-draw",
+  "unchecked-selections",
+];
 
 const hasHealthCheck = (model: Model): boolean => !model.card.classifier && model.status !== "withdrawn";
 

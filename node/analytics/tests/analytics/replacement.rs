@@ -315,6 +315,51 @@ fn a_models_selections_are_no_fair_cases_under_another_reason() {
 }
 
 #[test]
+fn possible_selections_are_no_fair_cases_if_the_controls_are_too_few_to_decide() {
+    let assert_left_out = |review: Review, selected: u32| {
+        assert_eq!(review.left_out, u64::from(selected));
+        let summary = &review.models[0].judgement.summary;
+        assert!(summary.contains("a model may have selected them"), "{summary}");
+        assert!(codes(review.warnings).contains(&"unchecked-selections".into()));
+    };
+    for (selected, random) in [(29, 0), (20, 9), (10, 19), (10, 30)] {
+        let mut controls = selected_and_random(selected, random);
+        let file = file_of(&controls);
+        let register = |controls: &[Value], file: &BTreeMap<Fingerprint, f64>| {
+            review(&history(controls), vec![external("", 0, None)], Some(file))
+        };
+        assert_left_out(
+            review(&history(&controls), vec![external("old/1", 1, None)], None),
+            selected,
+        );
+        assert_left_out(register(&controls, &file), selected);
+
+        // If the results name no model, only the scores can cast doubt on them.
+        remove_models(&mut controls);
+        if random > 0 {
+            assert_left_out(register(&controls, &file), selected);
+        }
+        let mut generator = Generator(1);
+        let unrelated = file.keys().map(|record| (*record, generator.uniform())).collect();
+        let without_selector = register(&controls, &unrelated);
+        assert_eq!(without_selector.cases, u64::from(selected + random));
+        assert!(!codes(without_selector.warnings).contains(&"unchecked-selections".into()));
+    }
+
+    // Random controls without the model's scores decide nothing either.
+    let mut controls = selected_and_random(30, 30);
+    remove_models(&mut controls[30..]);
+    let unscored = review(&history(&controls), vec![external("old/1", 1, None)], None);
+    assert!(unscored.models[0].judgement.summary.contains("scores of old/1 for random controls"));
+    assert_left_out(unscored, 30);
+
+    // A file may have too few of the random controls.
+    let file = file_of(&selected_and_random(30, 16));
+    remove_models(&mut controls);
+    assert_left_out(review(&history(&controls), vec![external("", 0, None)], Some(&file)), 30);
+}
+
+#[test]
 fn a_few_random_controls_among_the_rest_are_detected_under_another_reason() {
     let selection = json!({"reason": "risk-rule", "model": "old/1", "score": "its own"});
     let (history, scores, _) = simulate_selections(|_| false, Some(&selection));
@@ -359,10 +404,10 @@ fn an_external_model_is_judged_against_its_test_from_its_first_control_on() {
     assert_eq!(judge(&decayed, None).judgement.verdict, Verdict::Works);
 
     let thin = judge(&day_of_controls(1, "new/1", 9.0)[..10], None).evaluation;
-    let mut by_officers = decayed.clone();
-    by_officers.iter_mut().for_each(|it| it["selection"]["reason"] = "officer".into());
+    let mut campaign = decayed.clone();
+    campaign.iter_mut().for_each(|it| it["selection"]["reason"] = "campaign".into());
     assert_eq!(
-        judge(&by_officers, thin).judgement.verdict,
+        judge(&campaign, thin).judgement.verdict,
         Verdict::Works,
         "two findings are no baseline"
     );

@@ -4,6 +4,7 @@ use anyhow::ensure;
 use clap::Args;
 use precinto_analytics::{
     AMONG_THE_REST, Controls, OUTDATED_STAND_IN, Review, ReviewedModel, UNCHECKED_DRAW,
+    UNCHECKED_SELECTIONS,
     card::{Estimate, Method, Warning},
 };
 use precinto_client::{Client, types::EvaluationOptions};
@@ -141,8 +142,10 @@ fn holdout_note(model: &ReviewedModel) -> Option<String> {
 
 /// Returns the warnings that explain why a comparison abstains.
 pub(super) fn obstacles(review: &Review) -> impl Iterator<Item = &Warning> {
-    let is_obstacle =
-        |it: &&Warning| [OUTDATED_STAND_IN, AMONG_THE_REST, UNCHECKED_DRAW].contains(&&*it.code);
+    let is_obstacle = |it: &&Warning| {
+        [OUTDATED_STAND_IN, AMONG_THE_REST, UNCHECKED_DRAW, UNCHECKED_SELECTIONS]
+            .contains(&&*it.code)
+    };
     review.warnings.iter().filter(is_obstacle).filter(|_| review.difference.is_none())
 }
 
