@@ -253,7 +253,7 @@ pub(crate) fn check(
 }
 
 /// A risk system may file a model's selections under another reason, such as `risk-rule`.
-fn may_be_by_model(selection: &Selection) -> bool {
+pub(crate) fn may_be_by_model(selection: &Selection) -> bool {
     !matches!(selection, Selection::Random | Selection::Campaign)
 }
 

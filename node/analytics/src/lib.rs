@@ -91,7 +91,7 @@ pub use health::{Health, ManifestReader, MissingRecords, TrainingRecords, expiry
 pub use history::{Fingerprint, History};
 pub use label::{ControlResult, backdate_imported};
 pub use model::{Head, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, Model, ModelError, Parameters};
-pub use monitor::HitRate;
+pub use monitor::{HitRate, Uncounted};
 pub use packed::PackedResult;
 pub use profile::{Comparison, DriftInput, DriftMonitor};
 pub use reason::Reason;

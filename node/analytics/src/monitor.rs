@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::Serialize;
 
-use crate::{ControlResult, label::Selection};
+use crate::{ControlResult, History, draws::may_be_by_model, label::Selection};
 
 /// The controls of one month that were selected by one model, or at random.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
@@ -29,7 +29,53 @@ pub struct HitRate {
     pub named_models: BTreeMap<String, u64>,
 }
 
-/// The hit rates of all members, which a [`History`](crate::History) computes from its cases.
+/// The controls that are in no [`HitRate`], although a model may have selected them. They have
+/// another reason, such as `risk-rule`, or do not name their model.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+pub struct Uncounted {
+    /// Number of these controls, with or without a known outcome.
+    pub controls: u64,
+    /// The number of `controls` that name each model in `selection.model`. A risk system may also
+    /// name a model that has only scored the consignment.
+    pub named_models: BTreeMap<String, u64>,
+}
+
+impl History {
+    /// Counts the possible selections of models that [`History::hit_rates`] omits. Reads all cases.
+    pub fn uncounted_selections(&self) -> Uncounted {
+        let mut uncounted = Uncounted::default();
+        for case in self.results.cases().map(|(_, case)| case.unpack()) {
+            if may_be_by_model(&case.selection) && case.selection.model_name().is_none() {
+                uncounted.controls += 1;
+                if let Some(name) = case.named_model {
+                    *uncounted.named_models.entry(name).or_default() += 1;
+                }
+            }
+        }
+        uncounted
+    }
+}
+
+impl Uncounted {
+    /// Returns the note for a table of hit rates, or `None` if that table is complete. The note
+    /// names only `model`, if there is one.
+    pub fn note(&self, model: Option<&str>) -> Option<String> {
+        let mut note = format!(
+            "Not counted: {} controls with another reason, such as risk-rule, or without a model's \
+             name. A model may have selected some of them.",
+            self.controls
+        );
+        for (name, count) in &self.named_models {
+            if model.is_none_or(|it| it == name.as_str()) {
+                note += &format!(" {count} of them name {name} in selection.model.");
+            }
+        }
+        note += " A model's selection counts only with the reason model and the model's name.";
+        (self.controls > 0).then_some(note)
+    }
+}
+
+/// The hit rates of all members, which a [`History`] computes from its cases.
 #[derive(Default)]
 pub(crate) struct HitRates(BTreeMap<Key, HitRate>);
 

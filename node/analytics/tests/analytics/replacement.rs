@@ -377,6 +377,24 @@ fn a_few_random_controls_among_the_rest_are_detected_under_another_reason() {
 }
 
 #[test]
+fn the_hit_rates_say_how_many_possible_selections_they_omit() {
+    let mut controls = selected_and_random(10, 5);
+    assert_eq!(history(&controls[10..]).uncounted_selections().note(None), None);
+    controls[0]["selection"]["reason"] = "model".into();
+    controls[1]["selection"]["reason"] = "campaign".into();
+    controls[2]["selection"] = json!({"reason": "model"});
+    controls[3]["selection"] = json!({"reason": "risk-rule"});
+    controls[4]["selection"] = json!({"reason": "risk-rule", "model": "new/1"});
+    let history = history(&controls);
+    assert_eq!(Vec::from_iter(history.hit_rates().map(|(_, it)| it.controls)), [5, 1]);
+    let uncounted = history.uncounted_selections();
+    assert_eq!(json!(uncounted), json!({"controls": 8, "named_models": {"new/1": 1, "old/1": 5}}));
+    let note = uncounted.note(Some("old/1")).unwrap();
+    assert!(note.starts_with("Not counted: 8 controls"), "{note}");
+    assert!(note.contains("5 of them name old/1") && !note.contains("new/1"), "{note}");
+}
+
+#[test]
 fn a_model_without_any_score_needs_scores_and_not_more_controls() {
     let (history, scores, _) = simulate_selections(|_| true, None);
     let models = vec![external("new/1", 0, None), external("unused/1", 1, None)];

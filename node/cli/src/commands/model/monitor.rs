@@ -31,8 +31,9 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
         Err(error) if error.is::<Failure>() => {}
         Err(error) => return Err(error),
     }
+    let uncounted = history.uncounted_selections();
     if json {
-        output::json(&serde_json::json!({ "months": rates }));
+        output::json(&serde_json::json!({ "months": rates, "uncounted": uncounted }));
         return Ok(());
     }
     let is_shown = |name: &&String| model.is_none_or(|it| it == *name);
@@ -63,13 +64,16 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
         let named = rates.iter().flat_map(|it| &it.named_models).filter(|(name, _)| is_shown(name));
         match named.map(|(_, count)| count).sum::<u64>() {
             0 => output::line(format_args!(
-                "None of your random or model-selected controls names {name} in selection.model."
+                "None of your controls with the reason random or model names {name} in selection.model."
             )),
             count => output::line(format_args!(
-                "{count} random controls name {name} in selection.model, but it has selected no control. \
+                "{count} random controls name {name} in selection.model, but no control with the reason model does. \
                  `precinto model evaluate` tests a model on random controls."
             )),
         }
+    }
+    if let Some(note) = uncounted.note(model) {
+        output::line(format_args!("{}", output::plain(&note)));
     }
     Ok(())
 }
