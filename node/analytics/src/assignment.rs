@@ -86,7 +86,7 @@ impl Assignment {
         }
     }
 
-    /// Adds built-in models that have selected controls. The review needs their scores to check the
+    /// Adds other models that have selected controls. The review needs their scores to check the
     /// random controls, which may not have stored them.
     #[must_use]
     pub fn with_selectors(mut self, selectors: Vec<(Vec<u8>, ModelDescription)>) -> Assignment {

@@ -25,6 +25,11 @@ pub struct External {
 }
 
 impl External {
+    /// Returns a model that is not tested itself, but has selected controls of a test.
+    pub fn selector(name: &str) -> External {
+        External { name: name.into(), unseen_from: 0, judged_from_ms: 1, evaluation: None }
+    }
+
     /// Returns a function that says whether a control counts for the verdict. The verdict begins
     /// with the first of `controls` that is late enough and names the model. A risk system changes
     /// to a new model some time after its registration, so earlier controls lack its scores.

@@ -74,21 +74,21 @@ struct Scored {
 pub(crate) struct Draws {
     /// The indices of the random controls that were drawn among the rest.
     pub(crate) among_the_rest: BTreeSet<usize>,
-    /// The indices of the random controls that would judge the selecting model, although its
-    /// selections have no scores with which the draw could be checked.
+    /// The indices of the random controls whose draw cannot be checked, because a model that the
+    /// node knows, or that has scored them, lacks scores.
     pub(crate) unverifiable: BTreeSet<usize>,
     /// The indices of the selections that a model has made or may have made, whatever their reason.
     pub(crate) selections: BTreeSet<usize>,
     /// The indices of the `selections` that count as such only because the check has too few
     /// controls or scores to decide.
     undecided: BTreeSet<usize>,
+    /// The indices of the `selections` that count as such only because of a model's scores.
+    presumed: BTreeSet<usize>,
     /// The names of the models whose scores the check needs, each with the kind of the controls
     /// that have none.
     missing_scores: BTreeMap<String, &'static str>,
     /// The name of the model whose scores come from a file.
     supplied_model: Option<String>,
-    /// Whether a model scored the random controls, but none of the selections.
-    is_doubtful: bool,
     /// The selecting models without scores. `None` stands for selections that name no model.
     unchecked: BTreeSet<Option<String>>,
 }
@@ -197,6 +197,7 @@ pub(crate) fn check(
                 }
                 if has_selector {
                     draws.selections.extend(&selected);
+                    draws.presumed.extend(selected.iter().filter(|_| !selection.is_by_model()));
                 }
                 // A model that scored only the random controls may have made the selections. The
                 // exception is a challenger from a file, beside a known selector.
@@ -212,16 +213,21 @@ pub(crate) fn check(
                 };
                 let partly_scored = models.iter().filter(|it| may_be_selector(it));
                 let mut unscored = Vec::from_iter(partly_scored.map(Candidate::name));
-                if !unscored.is_empty() {
+                let doubtful = scoring.iter().copied().filter(|it| {
+                    let is_challenger = has_selector && model_of(it).is_some();
+                    !is_challenger && !named.contains(it) && matches!(stored(it), [None, Some(_)])
+                });
+                unscored.extend(doubtful);
+                // Such a test would favour any challenger. Only a selector that is neither
+                // registered nor named in a random control leaves the figures, with a warning.
+                if !unscored.is_empty()
+                    || selector.is_some()
+                    || name.is_some_and(|it| scoring.contains(it))
+                {
                     draws.unverifiable.extend(&random);
                     draws.selections.extend(&selected);
                 }
-                let doubtful = Vec::from_iter(scoring.iter().copied().filter(|it| {
-                    let is_challenger = has_selector && model_of(it).is_some();
-                    !is_challenger && !named.contains(it) && matches!(stored(it), [None, Some(_)])
-                }));
-                draws.is_doubtful |= !doubtful.is_empty();
-                unscored.extend(doubtful.into_iter().chain(name));
+                unscored.extend(name);
                 if (!unscored.is_empty() || selection.is_by_model())
                     && !random.iter().all(|it| draws.among_the_rest.contains(it))
                 {
@@ -242,12 +248,13 @@ pub(crate) fn check(
     // The cases of a training do not state yet whether a model was in use.
     let reasons = cases.iter().filter_map(|it| Some((it.consignment.day, &it.result?.selection)));
     let model_use = ModelUse::new(reasons);
-    draws.undecided.retain(|index| {
+    let is_otherwise_fair = |index: &usize| {
         let case = &cases[*index];
-        !draws.selections.contains(index)
-            && case.fairness.is_fair()
+        case.fairness.is_fair()
             && model_use.fairness(case.consignment.day, &Selection::Other).is_fair()
-    });
+    };
+    draws.presumed.retain(is_otherwise_fair);
+    draws.undecided.retain(|index| !draws.selections.contains(index) && is_otherwise_fair(index));
     draws.selections.extend(&draws.undecided);
     draws
 }
@@ -282,13 +289,20 @@ fn selector_chance(scores: &[Option<Vec<Scored>>; 2]) -> Option<f64> {
 }
 
 impl Draws {
+    /// Returns the warnings that say why the test of a card leaves controls out. The evaluation
+    /// itself reports a draw among the rest.
+    pub(crate) fn card_warnings(&self) -> Vec<Warning> {
+        let unchecked = self.unchecked_warning().filter(|_| !self.unverifiable.is_empty());
+        unchecked.into_iter().chain(self.undecided_warning()).collect()
+    }
+
     /// Returns a warning if the lack of scores removes controls from a test, or leaves its figures
     /// open to a draw among the rest.
-    pub(crate) fn unchecked_warning(&self, is_comparison: bool) -> Option<Warning> {
+    pub(crate) fn unchecked_warning(&self) -> Option<Warning> {
         let title = |name: &Option<String>| name.clone().unwrap_or("the risk system".into());
         let selectors = Vec::from_iter(self.unchecked.iter().map(title)).join(" and ");
         let effect = match self.unverifiable.len() {
-            0 if !(is_comparison || self.is_doubtful) || self.unchecked.is_empty() => return None,
+            0 if self.unchecked.is_empty() => return None,
             0 => "If they were not, the figures hold only for the declarations that were left."
                 .into(),
             count => format!("The test leaves the {count} random controls out."),
@@ -311,9 +325,18 @@ impl Draws {
         (controls > 0).then(|| Warning::new(UNCHECKED_DRAW, message))
     }
 
-    /// Returns the warning for a test that leaves out controls whose selector is undecided.
+    /// Returns the warning for a test that leaves out controls that do not have the reason `model`.
     pub(crate) fn undecided_warning(&self) -> Option<Warning> {
         let count = self.undecided.len();
+        if count == 0 {
+            let message = format!(
+                "{} controls with a reason such as risk-rule are left out. A model scores them as \
+                 it would score its own selections, so they cannot test any model fairly.",
+                self.presumed.len()
+            );
+            return (!self.presumed.is_empty())
+                .then(|| Warning::new(UNCHECKED_SELECTIONS, message));
+        }
         let remedy = match self.missing_scores.is_empty() {
             true => {
                 "Make more random controls, and file a model's selections with the reason model."
@@ -326,19 +349,19 @@ impl Draws {
              reason, such as risk-rule. To decide that, the node needs {MIN_SELECTIONS} such controls \
              and {MIN_SELECTIONS} scored random controls of the same period. {remedy}"
         );
-        (count > 0).then(|| Warning::new(UNCHECKED_SELECTIONS, message))
+        Some(Warning::new(UNCHECKED_SELECTIONS, message))
     }
 
     /// Says which scores are missing, and where to add them.
     fn remedy(&self) -> String {
         let describe = |(name, kind): (&String, &&str)| match &self.supplied_model {
             Some(supplied) if supplied == name => format!(
-                "The file of scores lacks {kind} controls, and the scores in the control results do \
-                 not count for the file's model. Add those controls to the file."
+                "The file of scores lacks {kind} controls. Add them to the file, because a test with \
+                 a file ignores that model's scores in the control results."
             ),
             Some(_) => format!(
-                "The control results lack scores of {name} for {kind} controls, and the file of \
-                 scores does not count for that model. Write its name and score into every result."
+                "The control results lack scores of {name} for {kind} controls. Write the name and \
+                 the score of {name} into every result."
             ),
             None => format!(
                 "The control results lack scores of {name} for {kind} controls. Write its name and \

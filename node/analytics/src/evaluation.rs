@@ -90,15 +90,16 @@ impl TrainingSet {
     /// `holdout` and the profile of the test period in `model`.
     ///
     /// The test cases are the declarations in `truth`, if any, and otherwise the member's own cases
-    /// in the test period. Returns the evaluations and the thresholds of `model`. There are no
-    /// evaluations without a `holdout`, or if all test cases have the same outcome.
+    /// in the test period. Returns the evaluations, the thresholds of `model`, and warnings about
+    /// controls that the test leaves out. There are no evaluations without a `holdout`, or if all
+    /// test cases have the same outcome.
     pub(crate) fn evaluate_holdout(
         &self,
         model: &mut Model,
         holdout: Option<Model>,
         parameters: Parameters,
         truth: Option<&LabelledDeclarations>,
-    ) -> Result<(Option<Evaluations>, Thresholds), ModelError> {
+    ) -> Result<(Option<Evaluations>, Thresholds, Vec<Warning>), ModelError> {
         let Some((from_ms, from)) = self.test_start else { return Ok(Default::default()) };
         let is_own = |input: &&Input| input.record.owner == self.member;
         let own_results = self.cases().filter(|(input, _)| is_own(input)).map(|(_, case)| case);
@@ -117,12 +118,13 @@ impl TrainingSet {
         let lookup = LookupBaseline::new(earlier, &cases);
         let mut test =
             Test { member: &self.member, references: &self.references, from, cases, lookup };
-        test.check_draws(&self.selectors, (&[], &[]), self.inputs.iter().map(Input::history_entry));
+        let results = self.inputs.iter().map(Input::history_entry);
+        let warnings = test.check_draws(&self.selectors, (&[], &[]), results).card_warnings();
         let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
         let predictions = test.predict_cases(&models, self.inputs.iter().map(Input::history_entry));
         model.profile = test.profile(&predictions[0]);
         let thresholds = self.thresholds(model, &test.cases);
-        let Some(holdout) = holdout else { return Ok((None, thresholds)) };
+        let Some(holdout) = holdout else { return Ok((None, thresholds, warnings)) };
 
         let own_inputs: Vec<Input> = self.inputs.iter().filter(is_own).cloned().collect();
         let mut local_predictions = None;
@@ -134,7 +136,7 @@ impl TrainingSet {
         }
         let evaluations = test.evaluate(&holdout, &predictions[1], local_predictions.as_deref());
         model.holdout = Some((Box::new(holdout), from));
-        Ok((evaluations, thresholds))
+        Ok((evaluations, thresholds, warnings))
     }
 
     /// Trains a model on the member's own results only. Returns `None` if they are not enough for

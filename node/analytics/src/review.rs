@@ -282,7 +282,7 @@ fn test_models(
     let judgements: Vec<Judgement> = predictions.iter().enumerate().map(judge_candidate).collect();
     let mut warnings = external_warnings(&test.cases, candidates);
     warnings.extend(among_the_rest_warning(draws.among_the_rest.len() as u64));
-    warnings.extend(draws.unchecked_warning(candidates.len() > 1));
+    warnings.extend(draws.unchecked_warning());
     warnings.extend(draws.undecided_warning());
     let shortened_message = format!(
         "A test takes at most {MAX_ROWS} lines, so it omits {omitted} controls up to {from}. Choose an earlier last day to test them."

@@ -106,8 +106,9 @@ impl TrainingSet {
             let (holdout_model, _) = self.fit(Part::BeforeTest, (parameters, &threats), on_step)?;
             holdout = Some(holdout_model);
         }
-        let (evaluations, thresholds) =
+        let (evaluations, thresholds, left_out) =
             self.evaluate_holdout(&mut model, holdout, parameters, truth)?;
+        warnings.extend(left_out);
         on_step();
         let (evaluation, mut by_threat) = evaluations.unzip();
         warnings.extend(
@@ -155,7 +156,7 @@ impl TrainingSet {
             depth: reference_head.depth().max(1),
             ..Parameters::default()
         };
-        let (evaluations, thresholds) =
+        let (evaluations, thresholds, warnings) =
             self.evaluate_holdout(&mut model, holdout, parameters, None)?;
         let evaluation = evaluations.map(|(evaluation, _)| evaluation);
         let file = if is_current { xgboost::amend(file, &model)? } else { file.to_vec() };
@@ -165,7 +166,7 @@ impl TrainingSet {
             evaluation,
             thresholds,
             threats: Vec::new(),
-            warnings: Vec::new(),
+            warnings,
         })
     }
 

@@ -174,8 +174,11 @@ impl RecentCases {
 
 impl fmt::Display for RecentCases {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let kind =
-            if self.random { "random controls" } else { "controls while no model was in use" };
+        let kind = if self.random {
+            "random controls"
+        } else {
+            "controls without a known selection by a model"
+        };
         write!(
             f,
             "{} {kind} from {} to {}, {} of them irregular",
@@ -325,8 +328,8 @@ impl Judgement {
             if model.window() != Window::All {
                 summary += " Without a chosen first day, the test uses only the newer half of the model's window.";
             }
-            if model.external().is_some() {
-                summary += " The verdict begins with the first control after the registration that names this model.";
+            if model.external().is_some_and(External::reads_stored_scores) {
+                summary += " The verdict counts only controls after the model's registration, from the first one that names the model.";
             }
             return Judgement {
                 verdict: Verdict::TooFewCases,

@@ -253,6 +253,37 @@ fn a_model_with_scores_only_for_the_random_controls_is_not_judged_on_an_unchecke
     }
 }
 
+#[test]
+fn a_challenger_alone_is_not_judged_while_the_model_in_use_lacks_scores() {
+    let unnamed_rule = json!({"reason": "risk-rule"});
+    let unscored_model = json!({"reason": "model", "model": "old/1"});
+    let scored_model = json!({"reason": "model", "model": "old/1", "score": "0.9"});
+    for (selection, random_count, scores_random, is_registered, is_judged) in [
+        (&unnamed_rule, 12, true, false, false),
+        (&unnamed_rule, 60, true, false, false),
+        (&unscored_model, 60, true, false, false),
+        (&scored_model, 60, false, true, false),
+        (&scored_model, 60, false, false, true),
+    ] {
+        let mut controls = selected_and_random(30, random_count);
+        let mut generator = Generator(1);
+        let file = file_of(&controls).into_keys().map(|it| (it, generator.uniform())).collect();
+        controls[..30].iter_mut().for_each(|it| it["selection"] = selection.clone());
+        if !scores_random {
+            remove_models(&mut controls[30..]);
+        }
+        let history = history(&controls);
+        let data = (history.snapshot(), &PublishedTables::default());
+        let period = (Period::default(), Date::parse("2025-12-31").unwrap());
+        let assignment =
+            Assignment::new(OWN, data, vec![external("new/1", 0, None)], period, Some(&file));
+        let selectors = Vec::from_iter(is_registered.then(|| external("old/1", 1, None)));
+        let review = assignment.with_selectors(selectors).run().unwrap();
+        assert_eq!(review.cases > 0, is_judged, "{selection} {random_count}");
+        assert!(codes(review.warnings).contains(&"unchecked-draw".into()), "{selection}");
+    }
+}
+
 /// Returns one day's controls: `selected` ones with high scores, and `random` ones with low scores.
 /// Each has the reason `risk-rule` or `random`, and the score of `old/1`.
 fn selected_and_random(selected: u32, random: u32) -> Vec<Value> {
@@ -312,6 +343,7 @@ fn a_models_selections_are_no_fair_cases_under_another_reason() {
     let as_rule = compare_with_selections(|_| true, Some(&selection));
     let as_model = compare_with_a_broad_challenger(|_| true);
     assert_eq!((as_rule.cases, as_rule.difference), (as_model.cases, as_model.difference));
+    assert!(codes(as_rule.warnings).contains(&"unchecked-selections".into()));
 }
 
 #[test]

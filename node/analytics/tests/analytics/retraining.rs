@@ -159,8 +159,9 @@ impl Administration {
         let set = set_of(self.documents.iter().map(to_input).collect()).unwrap();
         let set = set.with_selectors(Vec::from_iter(selector));
         let output = set.train(Parameters::default(), None, &mut || ()).unwrap();
+        let run_warnings = output.warnings.clone();
         let (file, mut card) = registered(name, &set, output);
-        card.warnings = card.evaluation.as_ref().unwrap().warnings();
+        card.warnings = [card.evaluation.as_ref().unwrap().warnings(), run_warnings].concat();
         card.compare_with_used(&Vec::from_iter(in_use.map(|it| it.card.clone())));
         Trained { model: Model::read(&file).unwrap(), file, card }
     }
@@ -288,9 +289,12 @@ fn a_card_has_no_figures_at_the_border_from_a_draw_among_the_rest() {
         administration.history.insert(record, result.clone());
     }
     let unnamed = administration.compare([&unused, &old]);
-    assert_eq!(codes(unnamed.warnings), codes(named.warnings));
+    assert_eq!(codes(named.warnings), ["random-among-the-rest"]);
+    assert_eq!(codes(unnamed.warnings), ["random-among-the-rest", "unchecked-selections"]);
     assert_eq!((unnamed.cases, unnamed.difference), (0, None));
     assert_eq!(unnamed.models[1].judgement.verdict, Verdict::TooFewCases);
+    let card = administration.train("risk/3", Some(&old)).card;
+    assert_eq!(codes(card.warnings), ["random-among-the-rest", "unchecked-selections"]);
 }
 
 /// The outcome of one seed.

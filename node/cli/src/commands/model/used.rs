@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use precinto_analytics::{
-    Candidate, ModelDescription, TrainingSet, card::Card, classifier::AnyCard,
+    Candidate, External, ModelDescription, TrainingSet, card::Card, classifier::AnyCard,
 };
 use precinto_client::Client;
 use precinto_protocol::records::ModelStatus;
@@ -14,7 +14,8 @@ use crate::{exit::Failure, output};
 /// Maximum number of models whose selections are scored again.
 const MAX_SELECTORS: usize = 3;
 
-/// The active and the retired models, the newest first.
+/// The active and the retired models, and the external ones that are not withdrawn, the newest
+/// first.
 pub(crate) struct UsedModels(Vec<RegisteredModel>);
 
 impl UsedModels {
@@ -25,7 +26,10 @@ impl UsedModels {
             models => models?,
         };
         let statuses = [ModelStatus::Active, ModelStatus::Retired];
-        models.retain(|model| statuses.iter().any(|it| model.status == it.name()));
+        models.retain(|model| match model.card {
+            AnyCard::External(_) => model.status != "withdrawn",
+            _ => statuses.iter().any(|it| model.status == it.name()),
+        });
         Ok(UsedModels(models))
     }
 
@@ -72,6 +76,13 @@ impl UsedModels {
                     "warning: the random controls without a score of {} are not checked: {error:#}",
                     card.reference
                 )),
+            }
+        }
+        for model in &self.0 {
+            if let AnyCard::External(card) = &model.card
+                && names.contains(&Some(card.reference.clone()))
+            {
+                selectors.push(Candidate::External(External::selector(&card.reference)));
             }
         }
         Ok(selectors)

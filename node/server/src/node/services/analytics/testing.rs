@@ -94,7 +94,7 @@ impl Analytics {
         review.map(Arc::new).map_err(|cause| NodeError::new(codes::INTERNAL, cause))
     }
 
-    /// Returns the active model and the newest built-in models that have selected controls, other
+    /// Returns the active model and the newest registered models that have selected controls, other
     /// than those of `job`. The active model's selections may have been filed without its name.
     async fn selectors(
         &self,
@@ -120,10 +120,14 @@ impl Analytics {
         let keys = self.exchange.id_keys().await?;
         let mut selectors = Vec::new();
         for name in names.into_iter().take(MAX_SELECTORS) {
-            // A result may name any model, also one that is external, withdrawn or not registered.
+            // A result may name any model, also one that is withdrawn or not registered.
             let Ok((id, _)) = self.resolve_model(&keys, Some(&name)) else { continue };
-            match self.models.load(id, &name).await {
-                Ok(model) => selectors.push(self.describe(&EvaluableModel::BuiltIn(model)).await?),
+            match self.models.load_evaluable(id, &name).await {
+                Ok(model @ EvaluableModel::BuiltIn(_)) => {
+                    selectors.push(self.describe(&model).await?)
+                }
+                Ok(_) => selectors
+                    .push((Vec::new(), ModelDescription::External(External::selector(&name)))),
                 Err(error) if error.retryable => return Err(error),
                 Err(_) => {}
             }
