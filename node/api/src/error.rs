@@ -236,6 +236,8 @@ impl From<AccountError> for ApiError {
             AccountError::Unknown(_) => ApiError::new(codes::UNKNOWN_USER, detail),
             AccountError::Exists(_) => ApiError::new(codes::USER_EXISTS, detail),
             AccountError::UnknownToken(_) => ApiError::new(codes::UNKNOWN_TOKEN, detail),
+            AccountError::TokenCreated { .. } => ApiError::new(codes::TOKEN_CREATED, detail),
+            AccountError::KeyReused => crate::idempotency::key_reused_error(),
             AccountError::LastAdmin(_) => ApiError::new(codes::LAST_ADMIN_ACCOUNT, detail),
             AccountError::Invalid(_) => ApiError::new(codes::INVALID_FIELD, detail),
             AccountError::NotLocal(_) => ApiError::new(codes::ACCOUNT_INVALID, detail),

@@ -132,7 +132,7 @@ impl AppState {
             config.records.clone(),
             &config.siblings,
         ));
-        let feed = Arc::new(StateFeed::new(member.clone()));
+        let feed = Arc::new(StateFeed::new(member.clone(), config.siblings.clone()));
         config.webhooks.start(feed.clone(), config.trail.clone());
         let shared = Arc::new(Shared {
             feed,

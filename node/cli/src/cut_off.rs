@@ -6,7 +6,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_client::{CutOff, on_cut_off, on_incomplete};
+use precinto_client::{CutOff, on_cut_off, on_incomplete, on_may_lack};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -32,10 +32,12 @@ fn last_status() -> Option<CutOff> {
 }
 
 /// Awaits client calls, and records whether their responses report that the node is cut off or
-/// lacks records. Calls in a spawned task are not tracked, so the task must call this function
+/// lacks data. Calls in a spawned task are not tracked, so the task must call this function
 /// itself.
 pub(crate) fn track_status<F: Future>(calls: F) -> impl Future<Output = F::Output> {
-    on_cut_off(|it| *LAST_STATUS.lock() = Some(it), on_incomplete(incomplete::record_header, calls))
+    let calls =
+        on_may_lack(incomplete::record_kinds, on_incomplete(incomplete::record_header, calls));
+    on_cut_off(|it| *LAST_STATUS.lock() = Some(it), calls)
 }
 
 /// Runs a command, and warns after its output if the node was cut off.

@@ -50,11 +50,11 @@ impl StoredSpelling {
 pub(crate) type Decisions = BTreeMap<String, StoredSpelling>;
 
 pub(crate) fn to_values(decisions: &Decisions) -> Values {
-    let to_entry = |stored: &StoredSpelling| {
-        let ConfirmedSpelling { spelling, operator, .. } = &stored.decision;
-        (format!("decision/{spelling}/{operator}"), json!(stored))
-    };
-    decisions.values().map(to_entry).collect()
+    decisions.values().map(|stored| (decision_key(&stored.decision), json!(stored))).collect()
+}
+
+fn decision_key(ConfirmedSpelling { spelling, operator, .. }: &ConfirmedSpelling) -> String {
+    format!("decision/{spelling}/{operator}")
 }
 
 /// Checks a name and its country without any confirmed spelling, to find the operators among which
@@ -119,6 +119,15 @@ impl Spellings {
                 self.remove_outdated(values, checker);
             }
             Ok(result)
+        })
+    }
+
+    /// Stores a decision again, so that it also replaces a deletion that this node has not
+    /// received.
+    pub fn repeat(&self, decision: &ConfirmedSpelling) -> Result<(), StoreError> {
+        self.siblings.store.change_and_rewrite(SECTION, |_, rewrites| {
+            rewrites.insert(decision_key(decision));
+            Ok(())
         })
     }
 

@@ -68,6 +68,8 @@ pub const UNKNOWN_USER: &str = "unknown-user";
 pub const USER_EXISTS: &str = "user-exists";
 /// The account has no such token.
 pub const UNKNOWN_TOKEN: &str = "unknown-token";
+/// An earlier request with the same `Idempotency-Key` has created the token.
+pub const TOKEN_CREATED: &str = "token-created";
 /// The change would leave no admin who can manage accounts.
 pub const LAST_ADMIN_ACCOUNT: &str = "last-admin-account";
 /// The request needs a session, not a token.
@@ -265,6 +267,7 @@ const HTTP_API: &[CodeInfo] = &[
     info(UNKNOWN_USER, 404, "Unknown user", "List the accounts with `precinto user list`."),
     info(USER_EXISTS, 409, "User exists", "Choose another name, or change the existing account."),
     info(UNKNOWN_TOKEN, 404, "Unknown token", "List the account's tokens with `precinto user list`."),
+    info(TOKEN_CREATED, 409, "Token already created", "No second token was created. If you did not receive the secret, revoke the token, and create it again with a new key."),
     info(LAST_ADMIN_ACCOUNT, 409, "Last admin", "Give another account the role `admin` first."),
     info(NO_SESSION, 409, "No session", "This request needs a session (`precinto login`). To end a token, revoke the token."),
     info(AUDIT_UNAVAILABLE, 503, "Audit trail unavailable", "The node cannot record reads. Try again; if the error persists, the node's operator must check the disk."),

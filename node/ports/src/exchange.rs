@@ -132,9 +132,25 @@ pub struct Partner {
     /// reported yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub told_ms: Option<u64>,
-    /// Number of periods for which a node of the partner notarized an access report, but did not
-    /// deliver the report or delivered a different one.
+    /// Number of the access reports that a node of the partner has notarized, and that this node
+    /// lacks. Reports from before the first agreement with the partner may be left out.
     pub untold: u64,
+    /// Present if this node lacks reports: the time since which it has every report of the partner,
+    /// Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reports_since_ms: Option<u64>,
+}
+
+/// The holders of a record, and the limits of this node's knowledge about them.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Holders {
+    /// The holders, sorted by member and node.
+    pub holders: Vec<Holder>,
+    /// Present if this node lacks access reports that may list reads of the record: the time since
+    /// which it has every report.
+    pub reports_since_ms: Option<u64>,
+    /// Whether the node is still asking other nodes for their copies.
+    pub is_recovering: bool,
 }
 
 /// A node of another member to which a record was delivered.
@@ -161,7 +177,7 @@ pub struct Holder {
     /// The member's other nodes that might have copied the record from this holder, and that have
     /// reported neither a copy nor an erasure. Retired nodes are included.
     pub possible_copies: Vec<NodeId>,
-    /// Number of the holder's access reports that this node has requested in vain.
+    /// Number of the holder's access reports that this node lacks, and that may list the record.
     pub missing_reports: u64,
 }
 

@@ -37,8 +37,8 @@ pub use analytics::{
     ThreatAnswer, TrainingResult,
 };
 pub use exchange::{
-    AccessReport, Deliveries, ExchangeStatus, Holder, LostRecord, LostRecords, OutstandingErasures,
-    Partner, Recovery, ReplacedErasure, ReportedReads, UnerasedRecord, Upload,
+    AccessReport, Deliveries, ExchangeStatus, Holder, Holders, LostRecord, LostRecords,
+    OutstandingErasures, Partner, Recovery, ReplacedErasure, ReportedReads, UnerasedRecord, Upload,
 };
 pub use feed::{AwaitedQuery, ChangesQuery, RecordChanges, ShownRecord};
 pub use governance::{

@@ -58,9 +58,9 @@ impl Code {
         self.kind().severity == Severity::Service
     }
 
-    /// Whether this problem ends only when an admin acknowledges it.
+    /// Whether an admin can end this problem by acknowledging it.
     pub fn needs_acknowledgement(self) -> bool {
-        matches!(self, Code::LostTransactions | Code::WebhookCut)
+        matches!(self, Code::LostTransactions | Code::WebhookCut | Code::WebhookRestored)
     }
 
     /// Returns the severity label used in the API and the metrics.
@@ -133,6 +133,9 @@ codes! {
     WebhookCut, "webhook-cut", Critical,
         "A webhook may have delivered events that a recovery has discarded. A receiver that does not read the field `epoch` ignores the new events, because they have the same ids",
         "If a listed receiver does not read the epoch, make it forget the events from the named position on. Then acknowledge the problem, and the node delivers again from that position";
+    WebhookRestored, "webhook-restored", Critical,
+        "This node was restored from a backup that has webhooks for private data. The node does not deliver to them, because an admin may have removed them since",
+        "Start another node of this member that was not restored. Otherwise remove each webhook that is no longer wanted, and then acknowledge the problem";
     ChannelStopped, "channel-stopped", Critical,
         "An additional channel failed to start, or has a problem that stops its service",
         "Run `precinto status` with `--channel`. After a failed start, fix the cause and restart the node";
@@ -142,6 +145,9 @@ codes! {
     MemberDiffers, "member-differs", Warning,
         "Another node of this member may answer differently: it is unreachable or outdated, or has other settings or accounts",
         "If settings differ, make them equal. If an account differs, run `precinto user share` at the node that has the correct account. If a node is unreachable or outdated, start, upgrade or retire it";
+    AccountConflict, "account-conflict", Warning,
+        "Two nodes of this member changed an account without seeing each other's change, so the account has only the access that both changes allow",
+        "Decide again, even if the result is right: run `precinto user disable`, `user enable`, `user set-roles` or `user passwd`";
     ChannelDiffers, "channel-differs", Warning,
         "A change of keys or of governance was made in `main`, but not in an additional channel",
         "Run the commands that `precinto status` shows";
@@ -188,7 +194,7 @@ codes! {
         "Records have been undelivered for over an hour",
         "Run `precinto exchange status`. Check the links and the disks of both nodes. To receive records, a node needs free space of twice `disk.reserve_mib`";
     FeedWaiting, "feed-waiting", Warning,
-        "The feed cannot give a national system a complete copy, because this node lacks some records. Another node of this member may have them",
+        "The feed cannot give a national system a complete copy, because this node lacks some records or decisions. Another node of this member may have them",
         "Start the member's other nodes, or replace a lost one. Check this node's free disk space";
     WitnessMissing, "witness-missing", Warning,
         "A configured witness has not signed a checkpoint for 15 minutes",

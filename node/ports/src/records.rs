@@ -29,7 +29,7 @@ use utoipa::ToSchema;
 
 use crate::{
     ReadContext, Upload,
-    exchange::{AccessReport, ExchangeStatus, Holder},
+    exchange::{AccessReport, ExchangeStatus, Holder, Holders},
     feed::{ChangesQuery, RecordChanges},
     port::{BoxFuture, Cursor, EventView, NodeError, OfficerCall, PortFuture},
     retention::{RecordAges, RetentionChange, RetentionState},
@@ -278,7 +278,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     fn exchange_status(&self) -> PortFuture<'_, ExchangeStatus>;
 
     /// Returns the partners' nodes that have received one of this member's records.
-    fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>>;
+    fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Holders>;
 
     /// Returns the access report that another member's node notarized in this transaction.
     fn access_report(&self, transaction: TransactionId) -> PortFuture<'_, Option<AccessReport>>;
@@ -553,6 +553,8 @@ pub struct Mentions {
     pub documents: Vec<MentioningDocument>,
     /// Number of damaged documents, which could not be examined.
     pub damaged_count: u64,
+    /// Whether the node is still asking other nodes for copies of its member's records.
+    pub is_recovering: bool,
     /// The commitment with which the next page begins; `None` after the last.
     pub next: Option<Hash>,
 }
@@ -573,6 +575,8 @@ pub struct MentioningDocument {
     /// If this member owns the document: the nodes that might have received one of the
     /// `matching_fields`. The flag is `true` if the node certainly received one.
     pub holders: Vec<(Holder, bool)>,
+    /// See [`Holders::reports_since_ms`].
+    pub reports_since_ms: Option<u64>,
     /// For a partner's record: one entry for each agreement that covers the record. The entry is
     /// that agreement's rule for onward transfer.
     pub onward: Vec<Option<precinto_protocol::agreements::Onward>>,

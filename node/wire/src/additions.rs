@@ -117,6 +117,21 @@ pub struct AuditPage<Gap> {
     /// The periods for which lines may be missing.
     #[serde(default = "Vec::new")]
     pub gaps: Vec<Gap>,
+    /// The node whose trail was searched.
+    pub node: Option<u64>,
+    /// The member's nodes whose trails were not searched.
+    #[serde(default)]
+    pub other_nodes: Vec<UnsearchedNode>,
+}
+
+/// Another node of the member, which has its own audit trail.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct UnsearchedNode {
+    /// Id of the node.
+    pub node: u64,
+    /// Whether the node is retired. Its entries are then only in its files, unless an operator has
+    /// copied them to its successor.
+    pub retired: bool,
 }
 
 /// A page of authorizations, or the authorizations of one operator.
@@ -377,4 +392,6 @@ pub struct Webhook {
     pub node: Option<u64>,
     /// The concerns by which a webhook of the feed selects findings.
     pub concerns: Vec<String>,
+    /// The last attempts to deliver, newest first.
+    pub attempts: Vec<crate::webhooks::WebhookAttempt>,
 }

@@ -8,6 +8,10 @@ use utoipa::ToSchema;
 pub struct HoldersAnswer {
     /// The holders, sorted by member and node.
     pub holders: Vec<HolderAnswer>,
+    /// Present if this node lacks access reports that may list reads of the record: the time since
+    /// which the node has every report, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reports_since_ms: Option<u64>,
 }
 
 /// A node of a member to which a record was delivered. Times are Unix time in milliseconds.
@@ -38,7 +42,7 @@ pub struct HolderAnswer {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub possible_copies: Vec<u64>,
-    /// Number of the receiving node's access reports that this node has requested in vain.
+    /// Number of the receiving node's access reports that this node lacks.
     /// `readers` may then be incomplete. Absent if there are none.
     pub missing_reports: Option<u64>,
 }

@@ -32,4 +32,5 @@ pub mod results;
 pub mod retention;
 pub mod screening;
 pub mod spellings;
+pub mod webhooks;
 pub mod withholdings;

@@ -128,6 +128,9 @@ pub struct MentionAnswer {
     /// this version, with their reads of the record. For a partner's record, only that partner
     /// knows the holders.
     pub holders: Vec<HolderAnswer>,
+    /// Present if this node lacks access reports that may list reads of the record: the time since
+    /// which the node has every report, Unix time in milliseconds.
+    pub reports_since_ms: Option<u64>,
     /// The rows that this document contributes to the answer to the data subject.
     pub answer: AnswerPart,
 }

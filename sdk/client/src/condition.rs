@@ -11,6 +11,7 @@ tokio::task_local! {
     static OBSERVER: Box<dyn Fn(CutOff) + Send>;
     static UNCONFIRMED_OBSERVER: fn(&str);
     static INCOMPLETE_OBSERVER: fn(&str);
+    static MAY_LACK_OBSERVER: fn(&str);
 }
 
 /// The marker on a response from a node that is cut off from its quorum. The response might lack
@@ -76,11 +77,21 @@ pub fn on_incomplete<F: Future>(observer: fn(&str), calls: F) -> impl Future<Out
     INCOMPLETE_OBSERVER.scope(observer, calls)
 }
 
-/// Passes the header `Precinto-Incomplete` to the observer, if the caller is within
-/// [`on_incomplete`]. The header lists the members whose records are incomplete at the node.
+/// Like [`on_incomplete`], for the header `Precinto-May-Lack`.
+#[doc(hidden)]
+pub fn on_may_lack<F: Future>(observer: fn(&str), calls: F) -> impl Future<Output = F::Output> {
+    MAY_LACK_OBSERVER.scope(observer, calls)
+}
+
+/// Passes the headers of an incomplete result to the observers, if the caller is within
+/// [`on_incomplete`] or [`on_may_lack`].
 pub(crate) fn report_if_incomplete(headers: &HeaderMap) {
-    if let Some(owners) = headers.get("precinto-incomplete").and_then(|it| it.to_str().ok()) {
-        let _ = INCOMPLETE_OBSERVER.try_with(|observer| observer(owners));
+    for (name, observer) in
+        [("precinto-incomplete", &INCOMPLETE_OBSERVER), ("precinto-may-lack", &MAY_LACK_OBSERVER)]
+    {
+        if let Some(value) = headers.get(name).and_then(|it| it.to_str().ok()) {
+            let _ = observer.try_with(|observer| observer(value));
+        }
     }
 }
 

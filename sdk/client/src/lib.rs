@@ -62,7 +62,7 @@ mod writing;
 pub use client::{Client, Consistency};
 pub use condition::{CutOff, NodeProblem, on_cut_off};
 #[doc(hidden)]
-pub use condition::{on_incomplete, on_unconfirmed_nodes};
+pub use condition::{on_incomplete, on_may_lack, on_unconfirmed_nodes};
 pub use error::{ClientError, Problem, Retry};
 pub use events::{EventFilter, EventStream};
 pub use files::CHUNK_BYTES;

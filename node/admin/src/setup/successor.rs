@@ -21,7 +21,11 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use precinto_member::{accounts::restore_accounts, audit::Succession, webhooks::transfer_webhooks};
+use precinto_member::{
+    accounts::restore_accounts,
+    audit::Succession,
+    webhooks::{Webhook, hold_private_webhooks, transfer_webhooks},
+};
 use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
 use precinto_server::{
     files,
@@ -145,6 +149,7 @@ pub fn restore(
             backup_ms: description.created_ms,
         }
         .write_marker(&config.audit)?;
+        successor.warnings.extend(hold_webhooks(&config, "")?);
         let mut vault_key_sources = vec![config.vault_key.source];
         remove_idempotency_keys(staging_dir)?;
         for channel in description.channels.iter().skip(1) {
@@ -156,6 +161,9 @@ pub fn restore(
                 &channel.addresses,
             )
             .with_context(|| format!("failed to restore channel {}", channel.name))?;
+            successor
+                .warnings
+                .extend(hold_webhooks(&config, &format!(" --channel {}", channel.name))?);
             vault_key_sources.push(config.vault_key.source);
             remove_idempotency_keys(&staging_dir.join(&relative_path))?;
             successor.channels.push((channel.name.clone(), dir.join(relative_path)));
@@ -183,6 +191,25 @@ pub fn restore(
         successor.warnings.push(format!("--at will not find the new node: {error:#}"));
     }
     Ok(successor)
+}
+
+/// Pauses a restored channel's webhooks for private data, and returns a warning for each webhook.
+/// `option` selects the channel in a command.
+fn hold_webhooks(config: &NodeConfig, option: &str) -> anyhow::Result<Vec<String>> {
+    let webhooks = hold_private_webhooks(&config.open_member_store()?, config.node)?;
+    let describe = |webhook: &Webhook| match webhook.has_ledger_events() {
+        true => format!(
+            "{} continues with the ledger's events. If it was removed after the backup, run `precinto{option} webhook remove {}`",
+            webhook.title(),
+            webhook.id
+        ),
+        false => format!(
+            "{} gets private data, and may have been removed after the backup. It is paused until the node reaches another node of \
+             your member that was not restored, or until an admin runs `precinto{option} node acknowledge webhook-restored`",
+            webhook.title()
+        ),
+    };
+    Ok(webhooks.iter().map(describe).collect())
 }
 
 /// Removes the journal of idempotency keys, which release 0.4 included in its backups.

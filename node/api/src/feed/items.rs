@@ -1,5 +1,7 @@
 //! The pages and items of the feed.
 
+use std::collections::BTreeSet;
+
 use precinto_member::notices::selection::SelectedFinding;
 use precinto_ports::ShownRecord;
 use precinto_protocol::{aeo::verdict::Verdict, agreements::RecordRef, hash::Hash};
@@ -19,6 +21,7 @@ use crate::{
         rows::RowBuilder,
     },
     error::ApiError,
+    http::incomplete::Omission,
     model::AsOf,
 };
 
@@ -46,6 +49,28 @@ pub(crate) struct FeedPage {
     pub(crate) epoch: u32,
     #[serde(flatten)]
     pub(crate) as_of: AsOf,
+    /// The data that the page may lack, for the response header.
+    #[serde(skip)]
+    pub(crate) omissions: BTreeSet<Omission>,
+}
+
+impl FeedPage {
+    /// Returns a page that has no items, and does not claim that a copy is complete.
+    pub(crate) fn empty(channel: String, epoch: u32, as_of: AsOf) -> FeedPage {
+        let items = Vec::new();
+        let next = String::new();
+        let incomplete = Vec::new();
+        FeedPage {
+            items,
+            next,
+            more: true,
+            incomplete,
+            channel,
+            epoch,
+            as_of,
+            omissions: BTreeSet::new(),
+        }
+    }
 }
 
 /// The present state of one key, or a `reset` or `synced` marker. Ignore an item of an unknown

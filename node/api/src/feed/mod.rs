@@ -14,16 +14,15 @@
 //! A consumer can switch to this node from another node of the member. The consumer might then hold
 //! records that this node lacks, and must not delete them. The feed therefore holds back the two
 //! items that cause deletions: `gone` for each such record, and the marker `synced`, which ends the
-//! full list. `waiting.rs` reports the wait.
+//! full list. The feed of findings does the same while this node has missed a sibling's decisions,
+//! because watch lists and lookouts select the findings. `waiting.rs` reports the wait.
 
 mod items;
 mod reading;
 mod waiting;
 
-use std::collections::BTreeSet;
-
 use precinto_member::notices::selection::ConcernFilter;
-use precinto_protocol::{agreements::Purpose, hash::Hash, identity::Role};
+use precinto_protocol::{agreements::Purpose, identity::Role};
 use precinto_records::{NOTARIZED_TYPES, RecordType};
 
 pub(crate) use self::{items::FeedPage, reading::StateFeed};
@@ -40,8 +39,8 @@ pub(crate) struct Selection {
     purpose: Option<Purpose>,
     /// The concerns by which findings are selected.
     concerns: ConcernFilter,
-    /// The watched operators.
-    pub(crate) watched_operators: BTreeSet<Hash>,
+    /// The account whose watch list selects findings.
+    pub(crate) account: Option<String>,
     /// The consumer's roles, which appear in the access reports for the findings that it reads.
     roles: Vec<Role>,
 }
@@ -70,7 +69,7 @@ impl Selection {
             record_types: NOTARIZED_TYPES.into_iter().filter(|it| is_selected(it.name())).collect(),
             purpose,
             concerns,
-            watched_operators: BTreeSet::new(),
+            account: None,
             roles,
         })
     }

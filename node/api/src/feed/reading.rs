@@ -13,19 +13,20 @@ use precinto_member::{
     Member,
     as_of::AsOfExt,
     names::Names,
+    store::Siblings,
     withholdings::extender::{NameRequirement, Snapshot},
 };
 use precinto_ports::{AwaitedQuery, ChangesQuery, codes};
-use precinto_protocol::{cbor, identity::MemberId};
+use precinto_protocol::{cbor, hash::Hash, identity::MemberId};
 use precinto_register::{Absence, Audience, RegisterState, View, fingerprint};
 use tokio::time::{Instant, sleep};
 
 use super::{
     FINDING, FeedPage, Selection,
     items::FeedItem,
-    waiting::{Waits, describe_wait},
+    waiting::{Doubts, Waits, describe_wait},
 };
-use crate::{answers::rows::RowBuilder, error::ApiError, model::AsOf};
+use crate::{answers::rows::RowBuilder, error::ApiError, http::incomplete::Omission, model::AsOf};
 
 /// Interval at which a waiting request checks for changes. It is also the longest wait for an
 /// index, so that a change of status is not delayed while the node scans all records.
@@ -44,12 +45,14 @@ const SIBLING_TIMEOUT: Duration = Duration::from_secs(5);
 /// The feed of one channel.
 pub(crate) struct StateFeed {
     member: Arc<Member>,
+    siblings: Siblings,
     authorizations: Mutex<precinto_register::Rows>,
     /// Computes [`FeedCursor::feed_id`]. Its key is random, so a cursor from another node or from
     /// before a restart does not match. The consumer then gets a `reset` marker and all items.
     cursor_hasher: RandomState,
     started: Instant,
     waits: Mutex<Waits>,
+    doubts: Mutex<Doubts>,
 }
 
 /// A consumer's position: for each journal, the number of the last change that it received.
@@ -98,14 +101,18 @@ struct LedgerPosition {
 /// A page that is being filled.
 struct PageBuilder<'a> {
     selection: &'a Selection,
+    /// The operators on the consumer's watch list.
+    watched: BTreeSet<Hash>,
+    /// Whether the selection of findings may be outdated, because this node has missed decisions.
+    lacks_decisions: bool,
     cursor: FeedCursor,
     items: Vec<FeedItem>,
     /// Number of items that the page can still take. Markers do not count.
     free_slots: usize,
     has_more: bool,
     /// Whether the page lists each removed item as `gone`. A consumer normally deletes such items
-    /// at the `synced` marker, but that marker is delayed while this node awaits records from a
-    /// sibling.
+    /// at the `synced` marker, but that marker is delayed while this node awaits records or
+    /// decisions from a sibling.
     lists_removed: bool,
 }
 
@@ -126,19 +133,21 @@ fn not_caught_up(state: String) -> ApiError {
 }
 
 impl StateFeed {
-    pub(crate) fn new(member: Arc<Member>) -> StateFeed {
+    pub(crate) fn new(member: Arc<Member>, siblings: Siblings) -> StateFeed {
         let authorizations = Mutex::default();
         let cursor_hasher = RandomState::new();
         StateFeed {
             member,
+            siblings,
             authorizations,
             cursor_hasher,
             started: Instant::now(),
             waits: Mutex::default(),
+            doubts: Mutex::default(),
         }
     }
 
-    /// Describes the records for which consumers have been waiting, if there are any.
+    /// Describes the data for which consumers have been waiting, if there are any.
     pub(crate) fn problem(&self) -> Option<String> {
         self.waits.lock().problem(Instant::now().into_std())
     }
@@ -164,7 +173,18 @@ impl StateFeed {
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
         let mut newest_seen = self.catch_up_to(cursor.and_then(|it| it.newest_seen)).await?;
-        let selection_hash = self.cursor_hasher.hash_one(fingerprint(selection));
+        // Read the watch list after the missed siblings. In the opposite order, an outdated list
+        // could count as complete.
+        let mut missed = self.siblings.missed();
+        let mut omissions =
+            BTreeSet::from_iter((!missed.is_empty()).then_some(Omission::Decisions));
+        missed.retain(|_| selection.includes_findings);
+        let watch = selection.account.as_ref().map(|it| self.member.watch_lists.read(it));
+        let watched = watch.map(|it| it.tags()).unwrap_or_default();
+        let round =
+            selection.includes_findings.then(|| self.doubts.lock().round(missed.is_empty()));
+        let selection_hash =
+            self.cursor_hasher.hash_one(fingerprint(&(selection, &watched, round)));
         let uptime_ms = self.started.elapsed().as_millis() as u64;
         let feed_id = selection_hash.wrapping_add(uptime_ms);
         // Discard a cursor from another node, from before a restart, or for another selection. For
@@ -175,6 +195,8 @@ impl StateFeed {
         let cursor = cursor.unwrap_or(FeedCursor { feed_id, ..FeedCursor::default() });
         let mut page = PageBuilder {
             selection,
+            watched,
+            lacks_decisions: !missed.is_empty(),
             cursor,
             items,
             free_slots: limit,
@@ -192,26 +214,29 @@ impl StateFeed {
             // record that arrives between the two steps would be neither listed nor awaited.
             let listing_began = (!page.cursor.is_synced).then_some(reset_at);
             let awaited = self.awaited_owners(selection, listing_began).await?;
-            page.lists_removed =
-                !page.cursor.is_synced && awaited.as_ref().is_none_or(|it| !it.is_empty());
+            page.lists_removed = !page.cursor.is_synced
+                && (page.lacks_decisions || awaited.as_ref().is_none_or(|it| !it.is_empty()));
             let awaited = awaited.unwrap_or_default();
+            let cause = describe_wait(&awaited, &missed);
             if !page.cursor.is_synced {
-                self.waits.lock().set(selection_hash, &awaited, Instant::now().into_std());
+                self.waits.lock().set(selection_hash, cause.clone(), Instant::now().into_std());
             }
+            // The decisions that have arrived may change the selection, so they end this request.
+            let has_new_decisions = page.lacks_decisions && self.siblings.missed().is_empty();
             page.has_more = false;
             self.add_authorizations(&mut page, &mut newest_seen.scheduled_change_ms).await?;
             self.add_findings(&mut page).await?;
             self.add_records(&mut page).await?;
             page.has_more |= page.lists_removed;
-            if page.lists_removed && page.items.is_empty() && wait.is_zero() {
+            if page.lists_removed && page.items.is_empty() && wait.is_zero() && !has_new_decisions {
                 if Instant::now() < deadline + SIBLING_TIMEOUT && heights.has_changed().is_ok() {
                     sleep(POLL_INTERVAL).await;
                     continue;
                 }
-                if !awaited.is_empty() {
+                if let Some(cause) = cause {
                     let hint = "Keep the cursor and try again. If the error persists, start the \
                                 member's other nodes, or retire those that are lost.";
-                    return Err(ApiError::new(codes::NOT_CAUGHT_UP, describe_wait(&awaited))
+                    return Err(ApiError::new(codes::NOT_CAUGHT_UP, cause)
                         .with_hint(hint)
                         .retryable());
                 }
@@ -220,7 +245,12 @@ impl StateFeed {
                 page.items.push(FeedItem::marker("synced"));
             }
             let time_left = deadline.saturating_duration_since(Instant::now());
-            if !page.items.is_empty() || time_left.is_zero() || heights.has_changed().is_err() {
+            if !page.items.is_empty()
+                || has_new_decisions
+                || time_left.is_zero()
+                || heights.has_changed().is_err()
+            {
+                omissions.extend((!awaited.is_empty()).then_some(Omission::Records));
                 newest_seen.height = self.member.node.status().await?.height;
                 page.cursor.newest_seen = Some(newest_seen);
                 let next = hex::encode(cbor::encode(&page.cursor));
@@ -228,11 +258,12 @@ impl StateFeed {
                 return Ok(FeedPage {
                     items: page.items,
                     next,
-                    more: page.has_more,
+                    more: page.has_more || has_new_decisions,
                     incomplete: awaited.into_iter().collect(),
                     channel,
                     epoch: newest_seen.epoch,
                     as_of,
+                    omissions,
                 });
             }
             sleep(time_left.min(POLL_INTERVAL)).await;
@@ -343,11 +374,8 @@ impl StateFeed {
                 *page.cursor.findings_at_first_read.get_or_insert(linking.links.last_sequence());
             let view = linking.view();
             let filter = &page.selection.concerns;
-            let mut audience = Audience {
-                country,
-                watched: page.selection.watched_operators.clone(),
-                ..Audience::default()
-            };
+            let mut audience =
+                Audience { country, watched: page.watched.clone(), ..Audience::default() };
             let mut sent_findings = Vec::new();
             for (change_number, key, linked) in linking.links.changes_after(page.cursor.findings) {
                 let absence = linking.findings.absence(key);
@@ -381,9 +409,15 @@ impl StateFeed {
                 let is_retracted = revision_notice.is_some_and(|it| it.is_retraction());
                 let selected =
                     linked.and_then(|it| Some((it, filter.select(it, linking, &audience)?)));
+                // A decision that this node has missed may still select the finding.
+                let is_in_doubt =
+                    page.lacks_decisions && selected.is_none() && linking.findings.contains(key);
+                if is_in_doubt && (consumer_may_have_key || is_retracted) {
+                    self.doubts.lock().record();
+                }
                 let must_send = selected.is_some()
                     || is_retracted
-                    || consumer_may_have_key
+                    || (consumer_may_have_key && !is_in_doubt)
                     || (page.lists_removed
                         && matches!(absence, Some(Absence::Ended | Absence::Expired)));
                 let fits = !must_send

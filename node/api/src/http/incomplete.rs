@@ -1,5 +1,10 @@
-//! The response header that marks a result as possibly incomplete. It is set if this node lacks
-//! records that a sibling might hold, and the route derives its result from records of that type.
+//! The response headers that mark a result as possibly incomplete.
+//!
+//! [`MAY_LACK`] is the one signal for clients, and names each [`Omission`]. The middleware derives
+//! the omissions that follow from the route, and a handler [`note`]s those that only it can know.
+//! The older [`OWNERS`] names the owners of the records that a sibling might hold.
+
+use std::{cell::RefCell, collections::BTreeSet};
 
 use axum::{
     extract::{Query, Request},
@@ -8,12 +13,71 @@ use axum::{
 };
 use precinto_protocol::identity::MemberId;
 use precinto_records::{NOTARIZED_TYPES, RecordType};
+use precinto_wire::findings::FindingGaps;
 use serde::Deserialize;
 
-use crate::state::AppState;
+use crate::{http::confirmation::ChangedStore, state::AppState};
+
+/// Response header: the names of the omissions, separated by commas.
+pub(crate) const MAY_LACK: &str = "Precinto-May-Lack";
 
 /// Response header: the owners of the missing records, separated by commas.
-const HEADER: &str = "precinto-incomplete";
+const OWNERS: &str = "precinto-incomplete";
+
+tokio::task_local! {
+    static OMISSIONS: RefCell<BTreeSet<Omission>>;
+}
+
+/// A kind of data that a response may lack.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Omission {
+    /// Records or drafts that this node does not hold.
+    Records,
+    /// Changes of the member store at a sibling.
+    Decisions,
+    /// Partners' access reports.
+    Reports,
+    /// Entries of an audit trail.
+    Trail,
+}
+
+/// Returns the value of [`MAY_LACK`]; `None` if there is no omission.
+pub(crate) fn header_value(omissions: &BTreeSet<Omission>) -> Option<HeaderValue> {
+    let names = omissions.iter().map(|omission| match omission {
+        Omission::Records => "records",
+        Omission::Decisions => "decisions",
+        Omission::Reports => "reports",
+        Omission::Trail => "trail",
+    });
+    let text = Vec::from_iter(names).join(", ");
+    (!text.is_empty()).then(|| HeaderValue::try_from(text).expect("the names are ASCII"))
+}
+
+/// Adds an omission to the response of the current request, if `applies` is true.
+pub(crate) fn note(omission: Omission, applies: bool) {
+    OMISSIONS.with(|omissions| omissions.borrow_mut().extend(applies.then_some(omission)));
+}
+
+/// Notes the findings that the current response lacks, and returns `gaps` for its body.
+pub(crate) fn note_findings(gaps: FindingGaps) -> FindingGaps {
+    note(Omission::Records, !gaps.findings_incomplete.is_empty());
+    gaps
+}
+
+/// Returns the member store on which a route's result depends, apart from the caller's own account.
+fn source_store(method: &Method, path: &str) -> Option<ChangedStore> {
+    let segments: Vec<&str> = path.split('/').skip(2).collect();
+    match segments[..] {
+        ["users" | "pseudonyms", ..] | ["session"] => Some(ChangedStore::Accounts),
+        ["aeo", "mras", ..] => None,
+        ["aeo", "authorizations" | "aliases", ..] if !method.is_safe() => None,
+        ["aeo" | "feed" | "lookouts" | "mappings" | "mentions" | "retention" | "search", ..]
+        | ["webhooks", ..]
+        | ["analytics", "score"]
+        | ["library", "scans"] => Some(ChangedStore::Channel),
+        _ => None,
+    }
+}
 
 /// Returns the record types from which a route derives its result. The list is empty if the
 /// response body itself reports what is missing. That applies to the routes for a single record or
@@ -44,10 +108,8 @@ struct OwnerFilter {
     member: MemberId,
 }
 
-/// Returns the owners of the records that the result of a request might lack. Call this before the
-/// handler. A record that arrives while the handler runs can be absent from the result, but a later
-/// call would no longer report that record as missing.
-pub(super) fn owners_for(state: &AppState, request: &Request) -> Vec<MemberId> {
+/// Returns the owners of the records that the result of a request might lack.
+fn owners_for(state: &AppState, request: &Request) -> Vec<MemberId> {
     let uri = request.uri();
     let types = source_types(request.method(), uri.path());
     if types.is_empty() {
@@ -59,13 +121,42 @@ pub(super) fn owners_for(state: &AppState, request: &Request) -> Vec<MemberId> {
     state.search.incomplete_owners(&types, filter.as_ref().map(|it| it.member.as_str()))
 }
 
-/// Adds the [`HEADER`] to a successful response or to a 404 response, unless `owners` is empty.
-pub(super) fn mark(mut response: Response, owners: &[MemberId]) -> Response {
-    if !owners.is_empty() && matches!(response.status().as_u16(), 200..300 | 404) {
-        let value = HeaderValue::try_from(owners.join(", ")).expect("member ids are ASCII");
-        response.headers_mut().insert(HEADER, value);
+/// The data that the node lacked when a request began.
+pub(super) struct Completeness {
+    owners: Vec<MemberId>,
+    lacks_decisions: bool,
+}
+
+impl Completeness {
+    /// Examines a request before its handler runs. Data that arrives while the handler runs can be
+    /// absent from the result, but a later call would no longer report that data as missing.
+    pub(super) fn of(state: &AppState, request: &Request) -> Completeness {
+        let store = source_store(request.method(), request.uri().path());
+        let lacks_decisions = store.is_some_and(|it| !state.siblings_of(it).missed().is_empty());
+        Completeness { owners: owners_for(state, request), lacks_decisions }
     }
-    response
+
+    /// Runs the handler, and adds the headers to a successful response or to a 404 response.
+    pub(super) async fn mark(self, serve: impl Future<Output = Response>) -> Response {
+        let Completeness { owners, lacks_decisions } = self;
+        let (mut response, omissions) = OMISSIONS
+            .scope(RefCell::default(), async {
+                note(Omission::Records, !owners.is_empty());
+                note(Omission::Decisions, lacks_decisions);
+                (serve.await, OMISSIONS.with(RefCell::take))
+            })
+            .await;
+        if matches!(response.status().as_u16(), 200..300 | 404) {
+            if let Some(value) = header_value(&omissions) {
+                response.headers_mut().insert(MAY_LACK, value);
+            }
+            if !owners.is_empty() {
+                let value = HeaderValue::try_from(owners.join(", ")).expect("member ids are ASCII");
+                response.headers_mut().insert(OWNERS, value);
+            }
+        }
+        response
+    }
 }
 
 #[cfg(test)]

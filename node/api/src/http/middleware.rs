@@ -28,7 +28,8 @@ use crate::{
     error::ApiError,
     http::{
         confirmation::{self, ChangedStore},
-        cut_off, incomplete,
+        cut_off,
+        incomplete::Completeness,
         limits::{
             DISCARD_TIMEOUT, MAX_BODY_BYTES, MAX_EXEMPT_BYTES, PREVIEW_TIMEOUT, REQUEST_TIMEOUT,
         },
@@ -90,14 +91,15 @@ pub(crate) async fn for_account(
     if cut_off::is_ledger_query(&request) {
         cut_off::check_age(request.headers(), state.node.cut_off())?;
     }
-    let owners_of_missing_records = incomplete::owners_for(&state, &request);
+    let completeness = Completeness::of(&state, &request);
     let siblings =
         changed_store.filter(|_| !request.method().is_safe()).map(|it| state.siblings_of(it));
-    let mut response = with_limits(&state, idempotency::serve(&state, request, next)).await;
+    let mut response =
+        completeness.mark(with_limits(&state, idempotency::serve(&state, request, next))).await;
     if let Some(siblings) = siblings.filter(|_| response.status().is_success()) {
         confirmation::await_and_mark(&siblings, response.headers_mut()).await;
     }
-    Ok(incomplete::mark(response, &owners_of_missing_records))
+    Ok(response)
 }
 
 /// Serves an authenticated request that must add an entry to the audit trail.
@@ -108,9 +110,8 @@ pub(crate) async fn for_reader(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
-    let owners_of_missing_records = incomplete::owners_for(&state, &request);
-    let response = with_limits(&state, require_read_audit(request, next)).await;
-    Ok(incomplete::mark(response, &owners_of_missing_records))
+    let completeness = Completeness::of(&state, &request);
+    Ok(completeness.mark(with_limits(&state, require_read_audit(request, next))).await)
 }
 
 /// Serves the preview of an import: a read that may take minutes.
@@ -121,10 +122,9 @@ pub(crate) async fn for_preview(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
-    let owners_of_missing_records = incomplete::owners_for(&state, &request);
-    let response = with_deadline(&state, PREVIEW_TIMEOUT, require_read_audit(request, next)).await;
-    response
-        .map(|it| incomplete::mark(it, &owners_of_missing_records))
+    let completeness = Completeness::of(&state, &request);
+    with_deadline(&state, PREVIEW_TIMEOUT, completeness.mark(require_read_audit(request, next)))
+        .await
         .ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
 }
 

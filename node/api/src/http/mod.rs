@@ -4,7 +4,7 @@ pub(crate) mod channels;
 pub(crate) mod confirmation;
 pub(crate) mod cut_off;
 pub(crate) mod extract;
-mod incomplete;
+pub(crate) mod incomplete;
 pub mod limits;
 pub(crate) mod metrics;
 pub(crate) mod middleware;

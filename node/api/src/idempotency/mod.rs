@@ -20,6 +20,9 @@
 //! * **Has changed records at another node:** by the documents' content (see the server's
 //!   `services::records`).
 //!
+//! A request that adds a webhook or a token, or rotates a secret, writes to no ledger. The member
+//! store recognizes its repetition by its [`keyed_request`].
+//!
 //! # Invariants
 //! * Attempts with one key submit one after the other, and a submission completes even if its
 //!   client disconnects.
@@ -60,7 +63,7 @@ use tokio::time::Instant;
 use tracing::Instrument;
 
 pub(crate) use self::rounds::{Completion, PreparedCall};
-use precinto_member::clock::now_ms;
+use precinto_member::{clock::now_ms, store::KeyedRequest};
 use precinto_ports::{
     AcceptedChange, FilingError, KeyGuard, KeyedLock, NodeError, NodePort, Wait, codes,
 };
@@ -160,6 +163,7 @@ struct Attempt {
     /// The submissions of earlier attempts.
     entry: Entry,
     nonces: Nonces,
+    request: KeyedRequest,
     /// The client's timeout for outcomes; `None` if the client does not wait.
     wait: Option<Duration>,
     /// The part of `wait` that the submission has already used.
@@ -193,7 +197,9 @@ async fn serve_with_key(
         return Err(key_reused_error());
     }
     let caller = parts.extensions.get::<Caller>().expect("the request is authenticated");
-    let nonces = Nonces::new(&caller.account, &state.node.channel(), &key, &request_hash);
+    let digest = |hash| caller.account.keyed_digest(&state.node.channel(), hash);
+    let request = KeyedRequest { key: digest(&key), content: digest(&request_hash) };
+    let nonces = Nonces::new(&request);
     update_from_ledger(&*state.node, &nonces, &mut entry).await?;
     if entry.is_submitting {
         let detail =
@@ -214,12 +220,19 @@ async fn serve_with_key(
     let wait = requested_timeout(&parts);
     let time_spent = OnceLock::new();
     let key_guard = Mutex::new(Some(key_guard));
-    let attempt =
-        Arc::new(Attempt { state: state.clone(), entry, nonces, wait, time_spent, key_guard });
+    let attempt = Arc::new(Attempt {
+        state: state.clone(),
+        entry,
+        nonces,
+        request,
+        wait,
+        time_spent,
+        key_guard,
+    });
     Ok(ATTEMPT.scope(attempt, next.run(Request::from_parts(parts, Body::from(body)))).await)
 }
 
-fn key_reused_error() -> ApiError {
+pub(crate) fn key_reused_error() -> ApiError {
     let detail = format!("this account has used the same {HEADER} for another request");
     ApiError::new(codes::IDEMPOTENCY_KEY_REUSED, detail)
 }
@@ -292,6 +305,11 @@ fn read_key(headers: &HeaderMap) -> Result<&str, ApiError> {
 /// Whether the current request has an idempotency key.
 pub(crate) fn request_has_key() -> bool {
     ATTEMPT.try_with(|_| ()).is_ok()
+}
+
+/// Returns the digests of the current request, if it has an idempotency key.
+pub(crate) fn keyed_request() -> Option<KeyedRequest> {
+    ATTEMPT.try_with(|attempt| attempt.request).ok()
 }
 
 /// Subtracts the time that the current request has already spent on submission from the timeout of

@@ -9,12 +9,12 @@
 
 use std::collections::BTreeMap;
 
-use precinto_member::accounts::Account;
+use precinto_member::store::KeyedRequest;
 use precinto_ports::{
     NodePort,
     keyed::{KEY_BYTES, MARKER, Nonce},
 };
-use precinto_protocol::{hash::Hash, transaction::TransactionId};
+use precinto_protocol::transaction::TransactionId;
 
 use crate::error::ApiError;
 
@@ -39,11 +39,10 @@ pub(super) struct ExecutedCalls {
 }
 
 impl Nonces {
-    /// Derives the nonces from the hashes of a request's key and content.
-    pub(super) fn new(account: &Account, channel: &Hash, key: &Hash, request: &Hash) -> Nonces {
-        let [key, request] = [key, request].map(|hash| account.keyed_digest(channel, hash).0);
+    /// Derives the nonces from the digests of a request's key and content.
+    pub(super) fn new(KeyedRequest { key, content }: &KeyedRequest) -> Nonces {
         Nonces(std::array::from_fn(
-            |index| if index < KEY_BYTES { key[index] } else { request[index] },
+            |index| if index < KEY_BYTES { key.0[index] } else { content.0[index] },
         ))
     }
 

@@ -14,11 +14,12 @@ use crate::{access::auth::Caller, error::ApiError, http::extract::ApiPath, state
 /// Acknowledges a problem.
 ///
 /// For `webhook-cut`, the node delivers the events of the listed webhooks again, from the cut of
-/// the recovery. For `lost-transactions`, the problem ends, and the list stays in the node's
+/// the recovery. For `webhook-restored`, the node starts to deliver to the listed webhooks. For
+/// `lost-transactions`, the problem ends, and the list stays in the node's
 /// directory. Every other problem ends with its cause. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/problems/{code}/acknowledge", operation_id = "acknowledge_problem", tag = "operation",
-    params(("code" = String, Path, description = "Code of the problem: `lost-transactions` or `webhook-cut`")),
+    params(("code" = String, Path, description = "Code of the problem: `lost-transactions`, `webhook-cut` or `webhook-restored`")),
     responses((status = 204, description = "The problem is acknowledged")),
 )]
 pub(crate) async fn acknowledge(
@@ -42,6 +43,7 @@ pub(crate) async fn acknowledge(
         let shared = state.clone();
         match code {
             Code::WebhookCut => run_blocking(move || shared.webhooks.acknowledge_cut()).await,
+            Code::WebhookRestored => run_blocking(move || shared.webhooks.confirm_restored()).await,
             _ => Ok(state.node.acknowledge_lost_transactions().await?),
         }
     };

@@ -4,6 +4,7 @@ use axum::{Json, extract::State};
 use precinto_member::audit::{Entry, Gap, Kind, Search};
 use precinto_ports::codes;
 use precinto_protocol::{aeo::normalize_number, identity::Role};
+use precinto_wire::additions::UnsearchedNode;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -12,7 +13,10 @@ use super::{common::fields::read_limit, filters::check_member};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::{ApiError, Cause},
-    http::extract::ApiQuery,
+    http::{
+        extract::ApiQuery,
+        incomplete::{Omission, note},
+    },
     state::AppState,
 };
 
@@ -61,6 +65,13 @@ pub(crate) struct AuditAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     gaps: Vec<Gap>,
+    /// The node whose audit trail was searched.
+    #[schema(required = false)]
+    node: u64,
+    /// The member's other nodes, whose own audit trails were not searched.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    other_nodes: Vec<UnsearchedNode>,
     /// Sequence number of the newest entry; 0 if there is none.
     head_seq: u64,
     /// Hash of the newest entry. Store the hash elsewhere to prove later that no earlier entry was
@@ -134,6 +145,9 @@ async fn search(
     }
     let mut gaps = state.trail.gaps().to_vec();
     gaps.retain(|gap| gap.from_ms < search.to_ms && search.from_ms <= gap.to_ms);
+    let (node, other_nodes) = own_and_unsearched_nodes(&state, search.from_ms).await?;
+    let first_seq = state.trail.first_seq();
+    note(Omission::Trail, !other_nodes.is_empty() || !gaps.is_empty() || first_seq > 1);
     let unknown_account = search.account.clone().filter(|it| !state.accounts.exists(it));
     let directory = state.trail.directory().to_owned();
     let newest_first = params.newest_first;
@@ -164,11 +178,36 @@ async fn search(
     Ok(Json(AuditAnswer {
         entries: page.entries,
         next: page.next.map(|position| position.to_string()),
-        first_seq: state.trail.first_seq(),
+        first_seq,
         gaps,
+        node,
+        other_nodes,
         head_seq: head.seq,
         head_hash: head.hash.to_hex(),
     }))
+}
+
+/// Returns this node's id, and the member's other nodes that may have entries from `from_ms` on. A
+/// node that this one has replaced is not listed, because a gap describes its missing entries.
+async fn own_and_unsearched_nodes(
+    state: &AppState,
+    from_ms: u64,
+) -> Result<(u64, Vec<UnsearchedNode>), ApiError> {
+    // All channels share one trail, and every node is in `main`.
+    let main =
+        state.channel_registry.main().map_or_else(|| state.node.clone(), |it| it.node.clone());
+    let own = state.account_siblings().node;
+    let member = main.member();
+    let mut nodes = Vec::from_iter(main.nodes().await?.into_iter().map(|it| it.node));
+    nodes.retain(|node| {
+        node.member == member
+            && node.id != own
+            && node.retired_ms.is_none_or(|it| it >= from_ms)
+            && state.trail.gaps().iter().all(|gap| gap.old_node != node.id)
+    });
+    let unsearched =
+        nodes.iter().map(|it| UnsearchedNode { node: it.id, retired: !it.is_active() });
+    Ok((own, unsearched.collect()))
 }
 
 /// Parses the parameter `subject`, and normalizes each subject to the format that the trail uses.

@@ -16,10 +16,13 @@ use crate::{
     idempotency,
 };
 
-/// Operation ids of the writes that the node signs, but that have no `wait` parameter because they
-/// always wait for their commit. [`add_idempotency_header`] recognizes all other node-signed writes
-/// by that parameter.
-const GOVERNANCE_WRITES: [&str; 6] = [
+/// Operation ids of the writes that take an idempotency key, but have no `wait` parameter, because
+/// they always wait for their commit or change only the member store. [`add_idempotency_header`]
+/// recognizes all other such writes by that parameter.
+const KEYED_WITHOUT_WAIT: [&str; 9] = [
+    "add_token",
+    "add_webhook",
+    "rotate_webhook_secret",
     "create_proposal",
     "cast_ballot",
     "withdraw_proposal",
@@ -115,12 +118,12 @@ fn mark_deprecated(operation: &mut Operation) {
     }
 }
 
-/// Adds the header `Idempotency-Key` to a write that the node signs.
+/// Adds the header `Idempotency-Key` to a write that the node does not apply twice.
 fn add_idempotency_header(operation: &mut Operation) {
     let id = operation.operation_id.as_deref().unwrap_or_default();
     let has_wait_parameter =
         operation.parameters.iter_mut().flatten().filter_map(inline).any(|it| it.name == "wait");
-    if (has_wait_parameter && id != "submit_transactions") || GOVERNANCE_WRITES.contains(&id) {
+    if (has_wait_parameter && id != "submit_transactions") || KEYED_WITHOUT_WAIT.contains(&id) {
         let description = "A unique value, such as a UUID. If the account repeats the request with this key at any node of the \
                            member, the node applies nothing twice, and reports the outcome of the first attempt.";
         let key = ParameterBuilder::new()

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use axum::{Json, extract::State, http::StatusCode};
 use precinto_ports::{
-    AccessReport, ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner, RecordsPort,
-    Recovery, ReportedReads, codes,
+    AccessReport, ExchangeStatus, Holder, Holders, LostRecords, OutstandingErasures, Partner,
+    RecordsPort, Recovery, ReportedReads, codes,
 };
 use precinto_protocol::{agreements::Reads, cbor, identity::Role, transaction::TransactionId};
 use precinto_wire::holders::{
@@ -20,7 +20,10 @@ use super::records::{check_reader, read_id, read_type};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
-    http::extract::ApiPath,
+    http::{
+        extract::ApiPath,
+        incomplete::{Omission, note},
+    },
 };
 
 /// Status of the record exchange with all members.
@@ -140,9 +143,15 @@ pub(crate) async fn holders(
     let id = read_id(&id)?;
     check_reader(&caller, record_type)?;
     let audit_details = json!({ "type": record_type.name(), "id": id.to_string() });
-    let holders = records.holders(record_type, id).await?;
+    let Holders { holders, reports_since_ms, is_recovering } =
+        records.holders(record_type, id).await?;
+    note(Omission::Records, is_recovering);
+    note(Omission::Reports, reports_since_ms.is_some());
     audit.record(audit_details, None, holders.len())?;
-    Ok(Json(HoldersAnswer { holders: holders.into_iter().map(holder_answer).collect() }))
+    Ok(Json(HoldersAnswer {
+        holders: holders.into_iter().map(holder_answer).collect(),
+        reports_since_ms,
+    }))
 }
 
 // `ToldAnswer` is the API's name for an access report, in which a partner's node lists its reads.

@@ -17,6 +17,7 @@ use crate::{
     http::{
         cut_off::check_age,
         extract::ApiQuery,
+        incomplete::note,
         limits::{MAX_BATCH, MAX_WAIT},
     },
     state::AppState,
@@ -97,10 +98,9 @@ pub(crate) async fn page(
         .iter()
         .chain(findings_type)
         .try_for_each(|it| check_reader(&caller, *it))?;
-    if selection.includes_findings {
-        selection.watched_operators = state.member.watch_lists.read(caller.name()).tags();
-    }
+    selection.account = selection.includes_findings.then(|| caller.name().to_owned());
     let page = state.feed.page(&selection, params.after.as_deref(), limit, wait).await?;
+    page.omissions.iter().for_each(|it| note(*it, true));
     // Check the age of the state again, because an outage may have begun during the wait.
     check_age(&headers, page.as_of.cut_off)?;
     let audit_params = json!({ "types": params.types, "purpose": params.purpose });

@@ -100,7 +100,7 @@ use crate::{
 #[openapi(
     info(
         title = "Precinto node",
-        description = "HTTP API of one member's node for one channel: transactions, Authorized Economic Operators (AEO), private records, data-sharing agreements, risk models, the X-ray library, documents, reference tables, blocks, the network and events. Hashes, keys and encoded bytes are lower-case hexadecimal unless stated otherwise. Times are Unix time in milliseconds. Dates are YYYY-MM-DD. Errors are problem documents (RFC 9457) with a stable code and a hint.",
+        description = "HTTP API of one member's node for one channel: transactions, Authorized Economic Operators (AEO), private records, data-sharing agreements, risk models, the X-ray library, documents, reference tables, blocks, the network and events. Hashes, keys and encoded bytes are lower-case hexadecimal unless stated otherwise. Times are Unix time in milliseconds. Dates are YYYY-MM-DD. Errors are problem documents (RFC 9457) with a stable code and a hint. A response that may be incomplete has the header Precinto-May-Lack, which names the causes: records, decisions, reports or trail.",
     ),
     components(schemas(events::ClosedData, Problem)),
     servers(
@@ -316,6 +316,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(network::status))
         .routes(routes!(problems::list))
         .routes(routes!(acknowledging::acknowledge))
+        .routes(routes!(webhooks::test))
         .routes(routes!(governance::overview::show))
         .routes(routes!(governance::overview::configuration))
         .routes(routes!(governance::proposals::list, governance::proposals::propose))

@@ -161,6 +161,15 @@ pub(super) fn detect_without_ledger(channel: &Shared) -> BTreeMap<Code, String> 
     if let Some(detail) = channel.webhooks.cut_problem() {
         add(Code::WebhookCut, true, detail);
     }
+    if let Some(detail) = channel.webhooks.restored_problem() {
+        add(Code::WebhookRestored, true, detail);
+    }
+    // All channels share the accounts, so only `main` lists their conflicts.
+    if let Some(detail) =
+        channel.accounts.conflicts().filter(|_| channel.additional_name().is_none())
+    {
+        add(Code::AccountConflict, true, detail);
+    }
     let differences = channel.siblings.differences();
     add(Code::MemberDiffers, !differences.is_empty(), differences.join("; "));
     if let Some(detail) = channel.feed.problem() {

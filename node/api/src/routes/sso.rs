@@ -208,7 +208,12 @@ async fn log_in_person(
             if account.is_disabled() {
                 return Err(disabled());
             }
-            (*account.roles() != person.roles).then_some("roles")
+            // Store the same roles again if a sibling may hold others.
+            let siblings = state.account_siblings();
+            let may_differ = account.has_conflicting_roles()
+                || !siblings.missed().is_empty()
+                || siblings.active().into_iter().any(|node| siblings.is_unreachable(node));
+            (may_differ || *account.roles() != person.roles).then_some("roles")
         }
         None if state.accounts.is_erased_identity(&person.identity) => return Err(disabled()),
         None if person.roles.is_empty() => None,

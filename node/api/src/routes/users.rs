@@ -18,6 +18,7 @@ use crate::{
     access::{auth::Caller, read_audit::new_action},
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
+    idempotency::keyed_request,
     state::AppState,
 };
 
@@ -435,7 +436,8 @@ pub(crate) struct NewTokenAnswer {
 
 /// Creates an API token for an account, for use by an application.
 ///
-/// Requires the role `admin`.
+/// The node does not store the token's secret, so a repetition with the same `Idempotency-Key`
+/// fails with `token-created`. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/users/{name}/tokens", operation_id = "add_token", tag = "users", request_body = NewTokenForm,
     params(("name" = String, Path, description = "Name of the account")),
@@ -470,7 +472,14 @@ pub(crate) async fn add_token(
     }
     let lifetime = form.days.map(|days| Duration::from_secs(u64::from(days) * 24 * 60 * 60));
     let audit_params = json!({ "user": name, "token": form.name, "roles": form.roles, "days": form.days, "monitoring": form.monitoring });
-    let work = state.accounts.add_token(&name, &form.name, roles, form.monitoring, lifetime);
+    let work = state.accounts.add_token(
+        &name,
+        &form.name,
+        roles,
+        form.monitoring,
+        lifetime,
+        keyed_request(),
+    );
     let (token, metadata) = run_audited(&state, &parts, &caller, audit_params, work).await?;
     let Json(UserAnswer { unshared, unconfirmed_nodes, .. }) = answer(&state, &name).await?;
     Ok(Json(NewTokenAnswer {

@@ -9,12 +9,12 @@ use axum::{
     http::{StatusCode, request::Parts},
 };
 use precinto_member::{
-    clock::now_ms,
     notices::selection::ConcernFilter,
     webhooks::{FeedOptions, Webhook},
 };
 use precinto_ports::{Cursor, codes};
 use precinto_protocol::{agreements::Purpose, identity::Role};
+use precinto_wire::webhooks::WebhookAttempt;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -25,6 +25,7 @@ use crate::{
     error::ApiError,
     feed::Selection,
     http::extract::{ApiJson, ApiPath},
+    idempotency::keyed_request,
     state::AppState,
     webhooks::{WebhookView, Webhooks},
 };
@@ -81,8 +82,8 @@ pub(crate) struct WebhookForm {
 pub(crate) struct NewWebhookAnswer {
     /// Id of the webhook.
     id: String,
-    /// Secret with which deliveries are signed (Standard Webhooks, `v1`). The secret is returned
-    /// only once.
+    /// Secret with which deliveries are signed (Standard Webhooks, `v1`). Only a repetition of
+    /// this request with its `Idempotency-Key` returns the secret again.
     secret: String,
     /// Position of the first event to be delivered.
     cursor: String,
@@ -129,6 +130,11 @@ pub(crate) struct WebhookAnswer {
     /// The member's node that delivers the webhook now; absent if none does. Only that node reports
     /// `delivered_ms` and the receiver's failures.
     node: Option<u64>,
+    /// The responding node's last five attempts to deliver since its start, newest first. Tests are
+    /// included.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    attempts: Vec<WebhookAttempt>,
 }
 
 /// Creates a webhook.
@@ -166,12 +172,13 @@ pub(crate) async fn add(
     let feed = form.feed.then_some(FeedOptions { purpose: form.purpose, concerns });
     let from = form.from.as_deref().map(str::parse::<Cursor>).transpose();
     let from = from.map_err(|error| ApiError::field("from", error))?;
-    let id = Webhooks::new_id();
+    let request = keyed_request();
+    let id = Webhooks::new_id(request);
     // The URL's path and query can contain a secret, so the audit trail gets only its origin.
     let audit_params = json!({ "webhook": id, "receiver": url.origin().ascii_serialization() });
     let shared = state.clone();
     let work = run_blocking(move || {
-        shared.webhooks.add(id, url, (form.topics, form.received, feed), from)
+        shared.webhooks.add(id, url, (form.topics, form.received, feed), from, request)
     });
     let webhook = run_audited(&state, &parts, &caller, audit_params, work).await?;
     let answer =
@@ -229,7 +236,8 @@ pub(crate) struct WebhookSecretForm {
 /// The new secret of a webhook.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct WebhookSecretAnswer {
-    /// The new secret, which is returned only once.
+    /// The new secret. Only a repetition of this request with its `Idempotency-Key` returns the
+    /// secret again.
     secret: String,
     /// Time at which the replaced secret stops signing, Unix time in milliseconds.
     previous_until_ms: u64,
@@ -261,13 +269,36 @@ pub(crate) async fn rotate(
     }
     // A copy of the id, for the field `webhook` of the log line.
     let webhook = id.clone();
-    let previous_until_ms = now_ms() + u64::from(hours) * 3_600_000;
+    let overlap_ms = u64::from(hours) * 3_600_000;
+    let request = keyed_request();
     let audit_params = json!({ "webhook": id, "overlap_hours": hours });
     let shared = state.clone();
-    let work = run_blocking(move || shared.webhooks.rotate_secret(&id, previous_until_ms));
-    let secret = run_audited(&state, &parts, &caller, audit_params, work).await?;
+    let work = run_blocking(move || shared.webhooks.rotate_secret(&id, overlap_ms, request));
+    let (secret, previous_until_ms) =
+        run_audited(&state, &parts, &caller, audit_params, work).await?;
     tracing::info!(account = caller.name(), webhook, hours, "rotated the secret of a webhook");
     Ok(Json(WebhookSecretAnswer { secret, previous_until_ms }))
+}
+
+/// Sends a test delivery to a webhook.
+///
+/// The responding node posts one signed delivery that has the field `test`, and no events or items.
+/// The test writes nothing to the ledger, moves no cursor, and disables no webhook. Requires the
+/// role `admin`.
+#[utoipa::path(
+    post, path = "/v1/webhooks/{id}/test", operation_id = "test_webhook", tag = "events",
+    params(("id" = String, Path, description = "Id of the webhook")),
+    responses((status = 200, description = "The attempt, also if the receiver has refused the delivery", body = WebhookAttempt)),
+)]
+pub(crate) async fn test(
+    State(state): State<AppState>,
+    caller: Caller,
+    parts: Parts,
+    ApiPath(id): ApiPath<String>,
+) -> Result<Json<WebhookAttempt>, ApiError> {
+    caller.require(Role::Admin)?;
+    let work = state.webhooks.test(&id);
+    run_audited(&state, &parts, &caller, json!({ "webhook": id }), work).await.map(Json)
 }
 
 /// Runs `work` on a blocking thread, so that its file writes do not delay other requests.
@@ -335,7 +366,7 @@ fn check_topics(topics: &[String]) -> Result<(), ApiError> {
 }
 
 impl From<WebhookView> for WebhookAnswer {
-    fn from(WebhookView { webhook, state, sender }: WebhookView) -> WebhookAnswer {
+    fn from(WebhookView { webhook, state, sender, attempts }: WebhookView) -> WebhookAnswer {
         WebhookAnswer {
             cursor: cursor_text(&webhook),
             feed: webhook.feed.is_some(),
@@ -349,6 +380,7 @@ impl From<WebhookView> for WebhookAnswer {
             failures: state.failures,
             problem: state.problem,
             node: sender,
+            attempts,
         }
     }
 }

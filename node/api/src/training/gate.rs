@@ -127,8 +127,10 @@ mod tests {
         };
         let refusal = |token| delegation.log_in(token).err().map(|it| it.problem().code);
         assert_eq!(*delegation.log_in("job").unwrap().roles(), delegation.roles);
-        let (account_token, _) =
-            accounts.add_token("ana", "own", [Role::Analyst].into(), false, None).await.unwrap();
+        let (account_token, _) = accounts
+            .add_token("ana", "own", [Role::Analyst].into(), false, None, None)
+            .await
+            .unwrap();
         assert_eq!([refusal(""), refusal(&account_token)].map(Option::unwrap), ["unauthorized"; 2]);
 
         accounts.set_disabled("ana", true).await.unwrap();

@@ -1,9 +1,6 @@
 //! The task that delivers the events of one webhook.
 
-use std::{
-    sync::Arc,
-    time::{Duration, SystemTime},
-};
+use std::{sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
 use precinto_member::{
@@ -11,19 +8,20 @@ use precinto_member::{
     audit::Trail,
     clock::now_ms,
     store::Siblings,
-    webhooks::{Pass, Store, Webhook, signature},
+    webhooks::{Pass, Store, Webhook},
 };
 use precinto_ports::{Cursor, EventView, NodeError, codes};
 use precinto_protocol::hash::Hash;
-use reqwest::{Response, StatusCode, header};
+use reqwest::StatusCode;
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
+use super::receiver::{Message, Receivers};
 use crate::{
     answers::events::EventData,
     event_source::{EventSource, matches_topic},
     feed::StateFeed,
-    http::{limits::EVENT_PAGE_SIZE, outbound::Outbound},
+    http::limits::EVENT_PAGE_SIZE,
 };
 
 /// Maximum events in one delivery. Batching keeps a bulk import from causing thousands of requests,
@@ -36,9 +34,6 @@ const FIRST_PAUSE: Duration = Duration::from_millis(250);
 /// Longest pause between retries. After an outage of any length, deliveries resume within this
 /// time.
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
-
-/// Longest pause that a receiver can ask for with `Retry-After`.
-const LONGEST_REQUESTED_PAUSE: Duration = Duration::from_hours(1);
 
 /// Longest wait for events that the node is still fetching. Newer events wait behind them.
 const HISTORY_TIMEOUT: Duration = Duration::from_mins(5);
@@ -132,7 +127,7 @@ pub(super) struct Delivery {
     pub(super) webhook: Webhook,
     channel: Hash,
     source: EventSource,
-    client: Outbound,
+    receivers: Receivers,
     store: Store,
     siblings: Siblings,
     pub(super) progress: Arc<Progress>,
@@ -142,12 +137,12 @@ impl Delivery {
     pub(super) fn new(
         webhook: &Webhook,
         (channel, source): (Hash, EventSource),
-        client: Outbound,
+        receivers: Receivers,
         store: Store,
         siblings: Siblings,
         progress: Arc<Progress>,
     ) -> Delivery {
-        Delivery { webhook: webhook.clone(), channel, source, client, store, siblings, progress }
+        Delivery { webhook: webhook.clone(), channel, source, receivers, store, siblings, progress }
     }
 
     /// Delivers events, or the pages of a feed, until the node stops or the receiver is gone.
@@ -333,26 +328,23 @@ impl Delivery {
             node if node == self.webhook.creator => id,
             node => format!("{id}-node{node}"),
         };
-        self.send(
-            &id,
-            serde_json::to_vec(&body).expect("a delivery body always serializes to JSON"),
-        )
-        .await
+        self.send(&Message::new(id, &body)).await
     }
 
     /// Repeats a delivery until the receiver accepts it or is gone.
-    pub(super) async fn send(&self, id: &str, body: Vec<u8>) -> Result<(), Gone> {
+    pub(super) async fn send(&self, message: &Message) -> Result<(), Gone> {
         let mut pause = FIRST_PAUSE;
         loop {
-            let (problem, requested_pause) = match self.post(id, body.clone()).await {
-                Ok(response) if response.status().is_success() => {
-                    self.progress.record_success();
-                    return Ok(());
-                }
-                Ok(response) if response.status() == StatusCode::GONE => return Err(Gone),
-                Ok(response) => (describe_refusal(response.status()), retry_after(&response)),
-                // Omit the URL, which might hold a secret of the receiver.
-                Err(error) => (error_with_causes(&error.without_url()), None),
+            let (attempt, requested_pause) =
+                self.receivers.post(&self.store, &self.webhook, message).await;
+            if attempt.is_accepted() {
+                self.progress.record_success();
+                return Ok(());
+            }
+            let problem = match attempt.status.and_then(|it| StatusCode::from_u16(it).ok()) {
+                Some(StatusCode::GONE) => return Err(Gone),
+                Some(status) => format!("the receiver returned {status}"),
+                None => attempt.problem.unwrap_or_default(),
             };
             let webhook = &self.webhook.id;
             tracing::warn!(webhook, problem, "failed to deliver to a webhook; retrying");
@@ -361,54 +353,12 @@ impl Delivery {
             pause = (pause * 2).min(LONGEST_PAUSE);
         }
     }
-
-    async fn post(&self, id: &str, body: Vec<u8>) -> reqwest::Result<Response> {
-        let timestamp_s = now_ms() / 1000;
-        // Read the secrets on each attempt, so that a retry uses a newly rotated secret.
-        let secrets = self.store.secrets(&self.webhook.id);
-        let signatures = secrets.iter().map(|it| signature::sign(it, id, timestamp_s, &body));
-        let signature = signatures.collect::<Vec<_>>().join(" ");
-        let request = self
-            .client
-            .post(&self.webhook.url)
-            .header(header::CONTENT_TYPE, "application/json")
-            .header("webhook-id", id)
-            .header("webhook-timestamp", timestamp_s)
-            .header("webhook-signature", signature)
-            .body(body);
-        request.send().await
-    }
-}
-
-/// Returns the pause that the `Retry-After` header requests. The header may contain seconds or an
-/// HTTP date.
-fn retry_after(response: &Response) -> Option<Duration> {
-    let text = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?;
-    let time_until_date =
-        || httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).ok();
-    let pause = text.parse().map(Duration::from_secs).ok().or_else(time_until_date)?;
-    Some(pause.min(LONGEST_REQUESTED_PAUSE))
 }
 
 impl From<EventView> for BodyEvent {
     fn from(view: EventView) -> BodyEvent {
         BodyEvent { id: view.cursor.to_string(), data: EventData::from(view) }
     }
-}
-
-fn describe_refusal(status: StatusCode) -> String {
-    format!("the receiver returned {status}")
-}
-
-/// Formats an error with all its causes. The useful one, such as "connection refused", is the last.
-fn error_with_causes(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        text = format!("{text}: {error}");
-        cause = error.source();
-    }
-    text
 }
 
 /// Returns a random 75 to 100 percent of `pause`, so that the nodes do not all retry at the same

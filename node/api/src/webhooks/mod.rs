@@ -13,36 +13,48 @@
 //!
 //! After a recovery, a delivery reports the `cut`, and the webhook continues from there.
 //!
-//! All nodes of the member know a webhook, and one of them delivers it ([`tasks`]).
+//! All nodes of the member know a webhook, and one of them delivers it ([`tasks`]). A restored node
+//! delivers no private data until the webhook is confirmed.
 
 mod delivery;
 mod pages;
+mod receiver;
 mod tasks;
 
 use std::{sync::Arc, time::Duration};
 
 use precinto_member::{
     accounts::random_bytes,
+    as_of::AsOfExt,
     audit::Trail,
     clock::now_ms,
-    store::Siblings,
-    webhooks::{FeedOptions, Pass, Webhook, signature},
+    store::{KeyedRequest, Siblings},
+    webhooks::{ChangeError, FeedOptions, Pass, Webhook, signature},
 };
 use precinto_ports::{Cursor, NodePort, RecordsPort, codes};
 use precinto_protocol::identity::NodeId;
+use precinto_wire::webhooks::WebhookAttempt;
+use serde_json::json;
 use tokio::time::Instant;
 
 use crate::{
     error::ApiError,
-    feed::StateFeed,
+    feed::{FeedPage, StateFeed},
     http::{limits::MAX_WEBHOOKS, outbound::Outbound},
+    idempotency::key_reused_error,
+    model::AsOf,
 };
 pub(crate) use delivery::DeliveryState;
+use receiver::Message;
 use tasks::Tasks;
 
 /// The problem that is reported for a webhook after its receiver has returned 410 Gone.
 const GONE_PROBLEM: &str = "disabled, because the receiver returned 410 Gone; remove the webhook, \
                     or add it again from its next event";
+
+/// The problem of a webhook that awaits its confirmation.
+const RESTORED_PROBLEM: &str =
+    "paused, because it comes from a backup, and may have been removed since";
 
 /// The node reports a failing receiver only after this time, which allows the receiver to restart.
 const FAILURE_GRACE_PERIOD: Duration = Duration::from_mins(3);
@@ -56,23 +68,18 @@ pub(crate) struct WebhookView {
     pub(crate) state: DeliveryState,
     /// The node that delivers the webhook now, if any can.
     pub(crate) sender: Option<NodeId>,
+    /// This node's last attempts to deliver, newest first.
+    pub(crate) attempts: Vec<WebhookAttempt>,
 }
 
 impl WebhookView {
     fn problem(&self, now: Instant) -> Option<String> {
-        let WebhookView { webhook, state, sender } = self;
+        let WebhookView { webhook, state, sender, .. } = self;
         let is_failing =
             state.receiver_failing_since.is_some_and(|it| now >= it + FAILURE_GRACE_PERIOD);
         let cause = state.problem.as_ref().filter(|_| is_failing || sender.is_none())?;
-        Some(format!("{}: {cause}", title(webhook)))
+        Some(format!("{}: {cause}", webhook.title()))
     }
-}
-
-/// Names a webhook in a problem. Shows only the URL's origin: every account can read the problems,
-/// and the rest of the URL might contain a secret.
-fn title(webhook: &Webhook) -> String {
-    let receiver = reqwest::Url::parse(&webhook.url).map(|it| it.origin().ascii_serialization());
-    format!("webhook {} to {}", webhook.id, receiver.unwrap_or_default())
 }
 
 /// Describes the doubt that a recovery has cast on a webhook's receiver.
@@ -97,9 +104,11 @@ impl Webhooks {
         self.0.supervise(feed, trail);
     }
 
-    /// Returns a random id for a new webhook.
-    pub(crate) fn new_id() -> String {
-        hex::encode(random_bytes::<8>())
+    /// Returns the id for a new webhook. All attempts of a request get the same id at every node.
+    pub(crate) fn new_id(request: Option<KeyedRequest>) -> String {
+        // The ledger's nonces show the start of a digest, so use its end.
+        request
+            .map_or_else(|| hex::encode(random_bytes::<8>()), |it| hex::encode(&it.content.0[24..]))
     }
 
     /// Adds a webhook. Its deliveries start at `from`, or by default at the next block.
@@ -110,6 +119,7 @@ impl Webhooks {
         url: reqwest::Url,
         (topics, received, feed): (Vec<String>, bool, Option<FeedOptions>),
         from: Option<Cursor>,
+        request: Option<KeyedRequest>,
     ) -> Result<Webhook, ApiError> {
         let store = self.0.store();
         let webhook = Webhook {
@@ -129,26 +139,44 @@ impl Webhooks {
             pass: Pass { epoch: store.epochs.current, ..Pass::default() },
             unreported_cut: None,
         };
-        if !self.0.add(&webhook, MAX_WEBHOOKS)? {
-            let detail = format!("this member already has the maximum of {MAX_WEBHOOKS} webhooks");
-            return Err(ApiError::new(codes::TOO_MANY_WEBHOOKS, detail));
-        }
-        Ok(webhook)
+        Ok(self.0.add(webhook, MAX_WEBHOOKS, request)?)
     }
 
     /// Removes a webhook, and aborts a delivery in progress.
     pub(crate) fn remove(&self, id: &str) -> Result<(), ApiError> {
         let existed = self.0.store().remove(id)?;
         self.0.reconcile();
-        if existed { Ok(()) } else { Err(unknown_webhook(id)) }
+        if existed { Ok(()) } else { Err(ChangeError::Unknown(id.into()).into()) }
     }
 
-    /// Returns a new secret for a webhook. Until `until_ms`, deliveries are also signed with the
-    /// old secret.
-    pub(crate) fn rotate_secret(&self, id: &str, until_ms: u64) -> Result<String, ApiError> {
-        let secret = signature::new_secret();
-        let exists = self.0.store().rotate_secret(id, &secret, until_ms)?;
-        if exists { Ok(secret) } else { Err(unknown_webhook(id)) }
+    /// Returns a new secret for a webhook, and the time until which deliveries are also signed with
+    /// the old secret.
+    pub(crate) fn rotate_secret(
+        &self,
+        id: &str,
+        overlap_ms: u64,
+        request: Option<KeyedRequest>,
+    ) -> Result<(String, u64), ApiError> {
+        Ok(self.0.store().rotate_secret(id, &signature::new_secret(), overlap_ms, request)?)
+    }
+
+    /// Sends one signed delivery without events or items. The outcome changes nothing.
+    pub(crate) async fn test(&self, id: &str) -> Result<WebhookAttempt, ApiError> {
+        let Tasks { node, receivers, .. } = &*self.0;
+        let store = self.0.store();
+        let webhook = store.get(id).ok_or_else(|| ChangeError::Unknown(id.into()))?;
+        let channel = node.channel().to_hex();
+        let mut body = match webhook.feed {
+            Some(_) => {
+                json!(FeedPage::empty(channel, store.epochs.current, AsOf::newest(&**node).await?))
+            }
+            None => json!({ "channel": channel, "events": [] }),
+        };
+        body["test"] = true.into();
+        let mut message =
+            Message::new(format!("test-{}", hex::encode(random_bytes::<16>())), &body);
+        message.is_test = true;
+        Ok(receivers.post(&store, &webhook, &message).await.0)
     }
 
     /// Returns all webhooks, sorted by id.
@@ -168,8 +196,12 @@ impl Webhooks {
                     ),
                 });
             }
+            if self.is_unconfirmed(&webhook) {
+                state.problem = Some(RESTORED_PROBLEM.into());
+            }
             state.problem = state.problem.or_else(|| describe_cut(&webhook));
-            WebhookView { webhook, state, sender }
+            let attempts = self.0.receivers.attempts(&webhook.id);
+            WebhookView { webhook, state, sender, attempts }
         };
         self.0.store().all().into_iter().map(view).collect()
     }
@@ -181,9 +213,27 @@ impl Webhooks {
         (!problems.is_empty()).then(|| problems.join(". "))
     }
 
+    fn is_unconfirmed(&self, webhook: &Webhook) -> bool {
+        self.0.store().member_store.restored_webhooks().contains(&webhook.id)
+    }
+
+    /// Describes the webhooks that await their confirmation after a restore.
+    pub(crate) fn restored_problem(&self) -> Option<String> {
+        let webhooks = self.0.store().all();
+        let titles = Vec::from_iter(
+            webhooks.iter().filter(|it| self.is_unconfirmed(it)).map(Webhook::title),
+        );
+        (!titles.is_empty()).then(|| format!("paused since the restore: {}", titles.join(", ")))
+    }
+
+    /// Confirms those webhooks, which starts their deliveries.
+    pub(crate) fn confirm_restored(&self) -> Result<(), ApiError> {
+        Ok(self.0.store().member_store.restored_webhooks().confirm_all()?)
+    }
+
     /// Describes the webhooks whose receivers may ignore the events after a recovery.
     pub(crate) fn cut_problem(&self) -> Option<String> {
-        let describe = |it: &Webhook| Some(format!("{}: {}", title(it), describe_cut(it)?));
+        let describe = |it: &Webhook| Some(format!("{}: {}", it.title(), describe_cut(it)?));
         let problems = Vec::from_iter(self.0.store().all().iter().filter_map(describe));
         (!problems.is_empty()).then(|| problems.join(". "))
     }
@@ -194,8 +244,18 @@ impl Webhooks {
     }
 }
 
-fn unknown_webhook(id: &str) -> ApiError {
-    ApiError::new(codes::UNKNOWN_WEBHOOK, format!("no webhook has the id {id:?}"))
+impl From<ChangeError> for ApiError {
+    fn from(error: ChangeError) -> ApiError {
+        let detail = error.to_string();
+        match error {
+            ChangeError::TooMany(_) => ApiError::new(codes::TOO_MANY_WEBHOOKS, detail),
+            ChangeError::Unknown(_) | ChangeError::Removed(_) => {
+                ApiError::new(codes::UNKNOWN_WEBHOOK, detail)
+            }
+            ChangeError::KeyReused => key_reused_error(),
+            ChangeError::Store(error) => error.into(),
+        }
+    }
 }
 
 #[cfg(test)]
@@ -214,8 +274,13 @@ mod tests {
     fn a_failing_receiver_is_reported_after_the_grace_period_until_a_delivery_succeeds() {
         let progress = delivery::Progress::default();
         let problem = |now| {
-            WebhookView { webhook: webhook(), state: progress.state(), sender: Some(1) }
-                .problem(now)
+            WebhookView {
+                webhook: webhook(),
+                state: progress.state(),
+                sender: Some(1),
+                attempts: Vec::new(),
+            }
+            .problem(now)
         };
         progress.record_receiver_failure("first".into());
         let after_grace_period = Instant::now() + FAILURE_GRACE_PERIOD;

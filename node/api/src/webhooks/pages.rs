@@ -13,11 +13,14 @@ use precinto_protocol::identity::Role;
 use serde_json::json;
 use tokio::{sync::watch, time::sleep};
 
-use super::delivery::{Delivery, Gone};
+use super::{
+    delivery::{Delivery, Gone},
+    receiver::Message,
+};
 use crate::{
     error::ApiError,
     feed::{FeedPage, Selection, StateFeed},
-    http::limits::MAX_WAIT,
+    http::{incomplete::header_value, limits::MAX_WAIT},
 };
 
 /// Maximum items in one delivery, which keeps a delivery under 1 MiB.
@@ -41,11 +44,9 @@ impl Delivery {
             let delivery_id = format!("feed-{}", hex::encode(random_bytes::<16>()));
             match self.read_page(feed, trail, cursor.as_deref(), &delivery_id).await {
                 Ok(page) => {
-                    self.send(
-                        &delivery_id,
-                        serde_json::to_vec(&page).expect("a feed page always serializes to JSON"),
-                    )
-                    .await?;
+                    let mut message = Message::new(delivery_id, &page);
+                    message.may_lack = header_value(&page.omissions);
+                    self.send(&message).await?;
                     cursor = Some(page.next);
                 }
                 Err(error) => {

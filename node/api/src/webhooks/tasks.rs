@@ -9,14 +9,17 @@ use std::{
 use parking_lot::Mutex;
 use precinto_member::{
     audit::Trail,
-    store::{Siblings, StoreError},
-    webhooks::{Store, Webhook},
+    store::{KeyedRequest, Siblings},
+    webhooks::{ChangeError, Store, Webhook},
 };
 use precinto_ports::{NodePort, RecordsPort};
 use precinto_protocol::identity::NodeId;
 use tokio::{task::AbortHandle, time::timeout};
 
-use super::delivery::{Delivery, DeliveryState, Progress};
+use super::{
+    delivery::{Delivery, DeliveryState, Progress},
+    receiver::Receivers,
+};
 use crate::{event_source::EventSource, feed::StateFeed, http::outbound::Outbound};
 
 /// Interval at which the node checks whether it must take over a webhook, or hand one back.
@@ -24,9 +27,9 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct Tasks {
     siblings: Siblings,
-    node: Arc<dyn NodePort>,
+    pub(super) node: Arc<dyn NodePort>,
     records: Arc<dyn RecordsPort>,
-    client: Outbound,
+    pub(super) receivers: Receivers,
     /// The tasks by the id of their webhook.
     running: Mutex<BTreeMap<String, DeliveryTask>>,
     /// The feed and the audit trail, once [`Tasks::supervise`] has supplied them.
@@ -55,7 +58,7 @@ impl Tasks {
             siblings,
             node,
             records,
-            client,
+            receivers: Receivers::new(client),
             running: Mutex::default(),
             feed_and_trail: OnceLock::new(),
         }
@@ -99,16 +102,22 @@ impl Tasks {
         (acting_node == allowed_node && webhook.gone_ms.is_none()).then_some(acting_node)
     }
 
-    /// Stores a new webhook and starts it. Returns `false` if there are already `max` webhooks.
-    pub(super) fn add(&self, webhook: &Webhook, max: usize) -> Result<bool, StoreError> {
+    /// Stores a new webhook and starts it. A repeated request gets the webhook of its first
+    /// attempt.
+    pub(super) fn add(
+        &self,
+        webhook: Webhook,
+        max: usize,
+        request: Option<KeyedRequest>,
+    ) -> Result<Webhook, ChangeError> {
         // Take the lock before the webhook is stored. Otherwise `reconcile` could start the task
         // first, and would treat the new webhook like one whose delivery was interrupted.
         let mut running = self.running.lock();
-        let is_added = self.store().add(webhook, max)?;
-        if is_added {
-            running.insert(webhook.id.clone(), self.spawn(webhook));
+        let earlier = self.store().add(&webhook, max, request)?;
+        if earlier.is_none() {
+            running.insert(webhook.id.clone(), self.spawn(&webhook));
         }
-        Ok(is_added)
+        Ok(earlier.unwrap_or(webhook))
     }
 
     /// Starts the deliveries that are this node's, and stops all others.
@@ -121,8 +130,12 @@ impl Tasks {
             return;
         }
         let mut running = self.running.lock();
+        // Read this list first, because a sibling's confirmation follows its removals.
+        let unconfirmed = store.member_store.restored_webhooks().ids();
         let mut webhooks = store.all();
-        webhooks.retain(|webhook| self.sender_of(webhook) == Some(store.node));
+        self.receivers.retain(&webhooks);
+        webhooks
+            .retain(|it| self.sender_of(it) == Some(store.node) && !unconfirmed.contains(&it.id));
         running.retain(|id, _| webhooks.iter().any(|webhook| webhook.id == *id));
         for mut webhook in webhooks {
             // An interrupted delivery must be repeated with the same events. If no end position is
@@ -142,7 +155,7 @@ impl Tasks {
         let delivery = Delivery::new(
             webhook,
             (self.node.channel(), self.event_source(webhook.received)),
-            self.client.clone(),
+            self.receivers.clone(),
             self.store(),
             self.siblings.clone(),
             progress.clone(),

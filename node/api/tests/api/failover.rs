@@ -14,7 +14,9 @@ use crate::{
     fake::{FakeNode, TIME_MS},
     idempotency::post,
     national::day,
-    support::{ADMIN, Answer, Api, OFFICER, SUPERVISOR, api, restart},
+    support::{
+        ADMIN, Answer, Api, OFFICER, SUPERVISOR, api, restart, restart_as, sibling_of, synchronize,
+    },
     withholdings::{call, granted, tag},
 };
 
@@ -202,4 +204,23 @@ async fn a_copied_account_has_the_same_tokens_and_pseudonym() {
     one.call(Method::DELETE, ADMIN, "/v1/users/risk/tokens/engine", None).await;
     import(export().await).await;
     assert_eq!(suspend(&other).await, 401);
+}
+
+#[tokio::test]
+async fn a_node_says_that_it_may_lack_decisions_until_it_has_reached_its_sibling() {
+    let first = granted();
+    let second = sibling_of(&first);
+    let second = restart_as(2, second, None);
+    second.siblings.set_nodes(&[1].into(), [].into(), true);
+    let lacks = async |path| {
+        let response = second.call(Method::GET, ADMIN, path, None).await;
+        assert!(response.status.is_success(), "{path}: {}", response.json());
+        response.headers.get("precinto-may-lack").map(|it| it.to_str().unwrap().to_owned())
+    };
+    for path in ["/v1/users", "/v1/aeo/watch", "/v1/webhooks", "/v1/feed?types=authorization"] {
+        assert_eq!(lacks(path).await.as_deref(), Some("decisions"), "{path}");
+    }
+    assert_eq!(lacks("/v1/status").await, None);
+    synchronize(&first, &second);
+    assert_eq!(lacks("/v1/aeo/watch").await, None);
 }

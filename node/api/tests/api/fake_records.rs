@@ -9,10 +9,10 @@ use precinto_import::tables::{Contents, Correlation, PlaceNames};
 use precinto_library::LabelTables;
 use precinto_ports::{
     AcceptedChange, AccessReport, AnalyticsPort, BoxFuture, ChangesQuery, CheckResult, Comparison,
-    Coverage, Cursor, EventView, ExchangeStatus, FileState, FilingError, Holder, NodeError,
-    Partner, PendingChange, PendingPage, PortFuture, ProposalRef, ReadContext, RecordChanges,
-    RecordPage, RecordSearch, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores,
-    StoredRecord, Submission,
+    Coverage, Cursor, EventView, ExchangeStatus, FileState, FilingError, Holder, Holders,
+    NodeError, Partner, PendingChange, PendingPage, PortFuture, ProposalRef, ReadContext,
+    RecordChanges, RecordPage, RecordSearch, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest,
+    Scores, StoredRecord, Submission,
 };
 use precinto_protocol::{
     agreements::{
@@ -463,7 +463,7 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(ExchangeStatus { partners: vec![partner], ..Default::default() }) })
     }
 
-    fn holders(&self, _: RecordType, _: RecordId) -> PortFuture<'_, Vec<Holder>> {
+    fn holders(&self, _: RecordType, _: RecordId) -> PortFuture<'_, Holders> {
         let holder = Holder {
             possible_copies: Vec::new(),
             missing_reports: 2,
@@ -476,7 +476,13 @@ impl RecordsPort for FakeRecords {
             replaced_erasure: None,
             readers: Vec::new(),
         };
-        Box::pin(async { Ok(vec![holder]) })
+        Box::pin(async {
+            Ok(Holders {
+                holders: vec![holder],
+                reports_since_ms: Some(TIME_MS),
+                is_recovering: false,
+            })
+        })
     }
 
     fn arrival_events(&self, from: Cursor, _: usize) -> PortFuture<'_, Vec<EventView>> {

@@ -12,7 +12,7 @@ use crate::{
     fake::{DUPLICATE, QUEUE_FULL},
     fake_records::TRANSACTION,
     records::{PATH as RESULTS, RICE},
-    support::{Answer, Api, OFFICER, SUPERVISOR, api, request, restart},
+    support::{ADMIN, Answer, Api, OFFICER, SUPERVISOR, api, request, restart},
 };
 
 const CERTIFY: &str = "/v1/aeo/authorizations";
@@ -176,4 +176,43 @@ async fn the_rust_client_repeats_only_at_a_node_that_has_the_key() {
     let (repeated, earlier) = tokio::join!(write(true), write(false));
     assert_eq!(repeated, (Ok(()), 1));
     assert!(matches!(earlier, (Err(precinto_client::Retry::AskFirst(_)), 1)), "{earlier:?}");
+}
+
+#[tokio::test]
+async fn a_repeated_request_for_a_token_names_the_first_token_even_after_its_revocation() {
+    let api = api();
+    let path = "/v1/users/olga/tokens";
+    let form = json!({ "name": "erp", "roles": ["officer"] });
+    let refused = json!({ "name": "erp", "roles": ["admin"] });
+    post(&api, ADMIN, "a", path, &refused).await.problem(400, "invalid-field");
+    assert!(post(&api, ADMIN, "a", path, &form).await.json()["token"].is_string());
+    post(&api, ADMIN, "a", path, &refused).await.problem(422, "idempotency-key-reused");
+    api.call(Method::DELETE, ADMIN, &format!("{path}/erp"), None).await;
+    let api = restart(api);
+    let detail = post(&api, ADMIN, "a", path, &form).await.problem(409, "token-created");
+    assert!(detail.contains(r#"the token "erp" of account "olga""#), "{detail}");
+    assert_eq!(api.accounts.get("olga").unwrap().tokens().len(), 1);
+    assert!(post(&api, ADMIN, "b", path, &form).await.json()["token"].is_string());
+}
+
+#[test]
+fn every_operation_but_a_get_takes_a_key_or_is_listed_as_exempt() {
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/API.md");
+    let page = std::fs::read_to_string(page).unwrap();
+    let (_, section) = page.split_once("## Operations without an idempotency key").unwrap();
+    let quoted = section.split("\n## ").next().unwrap().split('`').skip(1).step_by(2);
+    let mut listed = Vec::from_iter(quoted.filter(|it| it.contains(" /v1/")));
+    let document = serde_json::to_value(precinto_api::openapi()).unwrap();
+    let mut exempt = Vec::new();
+    for (path, methods) in document["paths"].as_object().unwrap() {
+        for (method, operation) in methods.as_object().unwrap() {
+            let mut parameters = operation["parameters"].as_array().into_iter().flatten();
+            if method != "get" && !parameters.any(|it| it["name"] == "Idempotency-Key") {
+                exempt.push(format!("{} {path}", method.to_uppercase()));
+            }
+        }
+    }
+    listed.sort_unstable();
+    exempt.sort_unstable();
+    assert_eq!(listed, exempt);
 }

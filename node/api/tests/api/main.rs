@@ -52,6 +52,7 @@ mod tls;
 mod transactions;
 mod upgrade;
 mod users;
+mod webhook_control;
 mod webhooks;
 mod withholdings;
 mod years;

@@ -244,6 +244,9 @@ async fn only_supervisors_decline_a_colleagues_proposal_and_that_is_audited() {
 #[tokio::test]
 async fn a_holder_says_that_its_reads_may_be_incomplete() {
     let path = format!("/v1/records/control-result/{}/holders", "ab".repeat(16));
-    let holders = api().get(&path).await.json();
+    let response = api().get(&path).await;
+    let holders = response.json();
     assert_eq!(holders["holders"][0]["missing_reports"], 2, "{holders}");
+    assert_eq!(holders["reports_since_ms"], crate::fake::TIME_MS);
+    assert_eq!(response.headers["precinto-may-lack"], "reports");
 }

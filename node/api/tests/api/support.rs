@@ -121,7 +121,7 @@ pub(crate) fn synchronize(first: &Api, second: &Api) {
     second.siblings.record_failure(1, u64::MAX);
 }
 
-fn restart_as(id: u64, api: Api, sso: Option<Sso>) -> Api {
+pub(crate) fn restart_as(id: u64, api: Api, sso: Option<Sso>) -> Api {
     let Api { node, directory, router, writer, .. } = api;
     drop((router, writer));
     let mut api = start(id, node, directory, false, sso);

@@ -159,7 +159,8 @@ async fn a_revocation_names_the_siblings_that_lack_it_and_is_audited_there() {
     synchronize(&first, &second);
     assert_eq!(status_at_second().await, 401);
     let lines = crate::audit::trail(&second, "accounts", "account=node%201", 1).await;
-    assert_eq!(lines[0]["asked"]["changes"][0]["user"], "olga");
+    let changes = &lines[0]["asked"]["changes"];
+    assert_eq!(json!([changes[0]["disabled"], changes[1]["user"]]), json!([false, "olga"]));
 }
 
 #[tokio::test]

@@ -25,23 +25,23 @@ use crate::{
 };
 
 /// Longer than any step of a test takes.
-const STEP_TIMEOUT: Duration = Duration::from_secs(20);
+pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Headers and body of a delivery.
 type Delivery = (HeaderMap, Vec<u8>);
 
 /// A fake national system that records the deliveries.
 #[derive(Clone, Default)]
-struct Receiver {
-    seen: Arc<Mutex<Vec<Delivery>>>,
+pub(crate) struct Receiver {
+    pub(crate) seen: Arc<Mutex<Vec<Delivery>>>,
     /// A stack of error statuses to return before the receiver accepts a delivery.
-    bad: Arc<Mutex<Vec<StatusCode>>>,
+    pub(crate) bad: Arc<Mutex<Vec<StatusCode>>>,
     /// Headers of every response.
     headers: HeaderMap,
 }
 
 impl Receiver {
-    async fn start(&self) -> SocketAddr {
+    pub(crate) async fn start(&self) -> SocketAddr {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let router = Router::new().route("/hook", post(receive)).with_state(self.clone());
@@ -61,7 +61,7 @@ impl Receiver {
         seen.iter().map(|(_, body)| ids(body)).collect()
     }
 
-    async fn until(&self, deliveries: usize) -> Vec<Vec<String>> {
+    pub(crate) async fn until(&self, deliveries: usize) -> Vec<Vec<String>> {
         let arrived = async {
             while self.seen.lock().unwrap().len() < deliveries {
                 tokio::time::sleep(Duration::from_millis(5)).await;
@@ -81,13 +81,13 @@ async fn receive(
     (receiver.bad.lock().unwrap().pop().unwrap_or(StatusCode::NO_CONTENT), receiver.headers.clone())
 }
 
-async fn add(api: &Api, form: Value) -> Value {
+pub(crate) async fn add(api: &Api, form: Value) -> Value {
     let answer = api.post_as(ADMIN, "/v1/webhooks", form).await;
     assert_eq!(answer.status, StatusCode::CREATED, "{}", answer.json());
     answer.json()
 }
 
-async fn list(api: &Api) -> Value {
+pub(crate) async fn list(api: &Api) -> Value {
     let request = request(Method::GET, "/v1/webhooks", ADMIN).body(Body::empty()).unwrap();
     api.send(request).await.json()["webhooks"].clone()
 }
@@ -109,7 +109,7 @@ async fn wanted_events_arrive_in_order_and_signed() {
 }
 
 /// Whether the last delivery has exactly the signatures of the secrets in these responses.
-fn is_signed(receiver: &Receiver, by: &[&Value]) -> bool {
+pub(crate) fn is_signed(receiver: &Receiver, by: &[&Value]) -> bool {
     let (headers, body) = receiver.seen.lock().unwrap().last().unwrap().clone();
     let text = |name: &str| headers[name].to_str().unwrap();
     let expected = by.iter().map(|it| {

@@ -36,7 +36,9 @@ pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyho
             }
             print_losses(&report);
         }
-        ExchangeCommand::Reading => print_access_reports(&report.status.partners),
+        ExchangeCommand::Reading => {
+            print_access_reports(&report.status.partners, &report.json["partners"])
+        }
     }
     Ok(())
 }
@@ -104,12 +106,19 @@ fn print_status(partners: &[Partner]) {
     output::table(&table);
 }
 
-fn print_access_reports(partners: &[Partner]) {
-    let mut table = Table::new(["MEMBER", "REPORTED UNTIL (UTC)", "MISSING REPORTS"]);
-    for partner in partners {
+/// Prints a row for each partner. `json` has the same partners, with all fields of the response.
+fn print_access_reports(partners: &[Partner], json: &serde_json::Value) {
+    let mut table = Table::new([
+        "MEMBER",
+        "REPORTED UNTIL (UTC)",
+        "MISSING REPORTS",
+        "COMPLETE ONLY SINCE (UTC)",
+    ]);
+    for (index, partner) in partners.iter().enumerate() {
+        let since = time_or_dash(json[index]["reports_since_ms"].as_u64());
         let reported_until = time_or_dash(partner.told_ms);
         let missing_reports = partner.untold.to_string();
-        table.row([partner.member.clone(), reported_until, missing_reports]);
+        table.row([partner.member.clone(), reported_until, missing_reports, since]);
     }
     output::table(&table);
 }

@@ -65,10 +65,11 @@ pub enum NodeCommand {
     },
     /// Show the target node's role in the network, its log and its health
     Show,
-    /// Acknowledge a problem that `precinto status` lists after a recovery; needs the role admin
+    /// Acknowledge a problem that `precinto status` lists after a recovery or a restore; needs the
+    /// role admin
     Acknowledge {
-        /// Code of the problem: lost-transactions, or webhook-cut, which makes the node deliver
-        /// again from the cut
+        /// Code of the problem: lost-transactions; webhook-cut, which makes the node deliver
+        /// again from the cut; or webhook-restored, which starts the paused webhooks
         code: String,
     },
     /// Rotate the key that encrypts the target node's private records, while the node runs

@@ -2,9 +2,10 @@
 
 use clap::Subcommand;
 use precinto_client::{Client, Request, types::WebhookFilter};
-use precinto_wire::additions;
+use precinto_wire::{additions, webhooks::WebhookAttempt};
 
 use crate::{
+    exit::ProblemsFound,
     output::{self, Table, received::Receive},
     target::Target,
 };
@@ -40,8 +41,14 @@ pub enum WebhookCommand {
         #[arg(long)]
         from: Option<String>,
     },
-    /// List all webhooks and their delivery status
+    /// List all webhooks, their delivery status, and this node's last attempts to deliver
     List,
+    /// Send a signed delivery without events to a webhook, and print the receiver's status; exits
+    /// with 1 unless the receiver accepts the delivery
+    Test {
+        /// Id of the webhook
+        id: String,
+    },
     /// Replace the secret of a webhook, and print the new secret; no event is lost
     Rotate {
         /// Id of the webhook
@@ -99,9 +106,20 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
             let headings = ["WEBHOOK", "URL", "TOPICS", "NEXT EVENT", "DELIVERED (UTC)", "PROBLEM"];
             let mut table =
                 Table::new(headings.into_iter().chain(has_node_column.then_some("NODE")));
+            let mut attempts =
+                Table::new(["WEBHOOK", "ATTEMPT (UTC)", "KIND", "STATUS", "DURATION"]);
             for (webhook, extra_fields) in
                 response.value.webhooks.into_iter().zip(extra_fields.webhooks)
             {
+                for attempt in &extra_fields.attempts {
+                    attempts.row([
+                        webhook.id.clone(),
+                        output::time(attempt.time_ms),
+                        if attempt.test { "test" } else { "delivery" }.into(),
+                        attempt.status.map_or("no response".into(), |it| it.to_string()),
+                        format!("{} ms", attempt.duration_ms),
+                    ]);
+                }
                 let problem = webhook.problem.map(|problem| match webhook.failures {
                     0 => problem,
                     failures => format!("{problem} ({failures}x)"),
@@ -119,11 +137,22 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
                 table.row(cells.into_iter().chain(has_node_column.then_some(node)));
             }
             output::table(&table);
+            if !attempts.is_empty() {
+                output::line(format_args!(""));
+                output::table(&attempts);
+            }
             if has_node_column && !table.is_empty() {
                 output::notice(format_args!(
                     "Only the delivering node shows a webhook's last delivery and its receiver's failures."
                 ));
             }
+        }
+        WebhookCommand::Test { id } => {
+            let path = ["v1", "webhooks", &id, "test"];
+            let attempt: WebhookAttempt =
+                client.call(Request::Post(&serde_json::json!({})), &path, &()).await?;
+            output::result(json, &attempt, format_args!("{}", describe_test(&attempt)));
+            anyhow::ensure!(attempt.is_accepted(), ProblemsFound);
         }
         WebhookCommand::Rotate { id, overlap_hours } => {
             let rotated = client.rotate_webhook_secret(&id, overlap_hours).keep_json().await?;
@@ -147,6 +176,20 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
         }
     }
     Ok(())
+}
+
+fn describe_test(attempt: &WebhookAttempt) -> String {
+    let WebhookAttempt { status, problem, duration_ms, .. } = attempt;
+    let verb = if attempt.is_accepted() { "accepted" } else { "refused" };
+    match status {
+        Some(status) => {
+            format!("The receiver {verb} the test: status {status} after {duration_ms} ms")
+        }
+        None => format!(
+            "The receiver did not respond. The test failed after {duration_ms} ms: {}",
+            output::plain(problem.as_deref().unwrap_or_default())
+        ),
+    }
 }
 
 /// Whether the node's member has other nodes.

@@ -176,6 +176,7 @@ impl Database {
         self.write_opt(batch, durability)
     }
 
+    #[cfg(test)]
     pub(super) fn put_cf(
         &self,
         table: &impl AsColumnFamilyRef,

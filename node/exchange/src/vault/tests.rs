@@ -440,7 +440,7 @@ fn reads_are_reported_once_and_reports_persist_for_a_month() {
 }
 
 #[test]
-fn access_reports_list_readers_only_for_delivered_records() {
+fn access_reports_list_readers_even_before_a_delivery_is_known() {
     let (_directory, vault) = new_vault();
     let member = "br-rfb".to_owned();
     let node = 7;
@@ -453,7 +453,7 @@ fn access_reports_list_readers_only_for_delivered_records() {
         ack: None,
     };
     vault.record_deliveries(&[delivery]).unwrap();
-    let mut progress = ReportProgress::new(4);
+    let mut progress = ReportProgress::new(4..4);
     for until_ms in [1_000, 2_000] {
         let read = vec![reads(1, 3), reads(2, 1)];
         let list = ReadingList { salt: [0; 32], reads: read.clone() };
@@ -467,12 +467,12 @@ fn access_reports_list_readers_only_for_delivered_records() {
             list: reports[0].1.clone(),
         };
         assert!(!progress.add_report(until_ms, &read));
-        vault.store_report(&progress, &report, read).unwrap();
+        vault.store_reports(node, &progress, vec![(report.clone(), read)]).unwrap();
         assert_eq!(vault.received_report(&report.transaction).unwrap(), Some(report));
     }
     let progress = vault.report_progress(node).unwrap().unwrap();
     assert_eq!(
-        (progress.requested_periods, progress.unreported_periods, progress.reported_until_ms),
+        (progress.requested_periods, progress.missing().count(), progress.reported_until_ms),
         (6, 0, 2_000)
     );
     let readers = |record, node| -> Vec<_> {
@@ -481,16 +481,13 @@ fn access_reports_list_readers_only_for_delivered_records() {
         rows.into_iter().map(|it| (it.until_ms, it.reads.count)).collect()
     };
     assert_eq!(readers(1, 7), [(2_000, 3), (1_000, 3)]);
-    assert_eq!(
-        (readers(1, 8), readers(2, 7)),
-        (vec![], vec![]),
-        "node 8 sent no report, and record 2 was never delivered"
-    );
+    assert_eq!(readers(1, 8), [], "node 8 sent no report");
+    assert_eq!(readers(2, 7), [(2_000, 1), (1_000, 1)], "a sibling may have delivered record 2");
 }
 
 #[test]
 fn a_spike_in_reads_is_flagged_until_the_baseline_adapts() {
-    let mut progress = ReportProgress::default();
+    let mut progress = ReportProgress::new(0..0);
     let mut raises_alarm = |count| progress.add_report(1, &[reads(1, count)]);
     assert!(!raises_alarm(1_000), "the count does not exceed the minimum threshold");
     assert!((0..50).all(|_| !raises_alarm(1_000)));

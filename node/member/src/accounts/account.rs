@@ -9,7 +9,7 @@ use precinto_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{AccountError, Person, SsoIdentity, shared::Claim};
+use super::{AccountError, Person, SsoIdentity, access::Field, shared::Claim};
 
 /// Longest name of an account or token, in bytes.
 pub const MAX_NAME_BYTES: usize = 64;
@@ -72,6 +72,9 @@ pub struct Account {
     /// The pseudonym seeds of the accounts that this one has replaced.
     #[serde(skip)]
     pub(super) former_seeds: BTreeSet<Hash>,
+    /// The fields that nodes have set to different values without seeing each other's change.
+    #[serde(skip)]
+    pub(super) conflicts: BTreeSet<Field>,
 }
 
 /// A long-lived bearer token of an account, for applications.
@@ -105,33 +108,34 @@ impl Account {
     /// # Errors
     /// [`AccountError::Invalid`] if the name or the roles are invalid.
     pub fn new(name: &str, roles: BTreeSet<Role>) -> Result<Account, AccountError> {
-        let account = Account {
-            name: name.to_owned(),
-            roles,
+        let account =
+            Account { roles, ..Account::without_access(name.to_owned(), Hash(random_bytes())) };
+        account.validate()?;
+        Ok(account)
+    }
+
+    /// Returns a local account that has no roles and no credentials yet.
+    pub(super) fn without_access(name: String, pseudonym_seed: Hash) -> Account {
+        Account {
+            name,
+            roles: BTreeSet::new(),
             disabled: false,
             password: None,
             tokens: Vec::new(),
-            pseudonym_seed: Hash(random_bytes()),
+            pseudonym_seed,
             sso: None,
             claim: None,
             former_seeds: BTreeSet::new(),
-        };
-        account.validate()?;
-        Ok(account)
+            conflicts: BTreeSet::new(),
+        }
     }
 
     /// Returns a new account for a person whom the identity provider has authenticated.
     pub(super) fn for_person(name: &str, person: &Person) -> Result<Account, AccountError> {
         let account = Account {
-            name: name.to_owned(),
             roles: person.roles.clone(),
-            disabled: false,
-            password: None,
-            tokens: Vec::new(),
-            pseudonym_seed: person.pseudonym_seed,
             sso: Some(person.identity.clone()),
-            claim: None,
-            former_seeds: BTreeSet::new(),
+            ..Account::without_access(name.to_owned(), person.pseudonym_seed)
         };
         account.validate()?;
         Ok(account)
@@ -215,6 +219,16 @@ impl Account {
         self.disabled
     }
 
+    /// Whether the account can have a session: it is enabled, and has a role.
+    pub(super) fn can_log_in(&self) -> bool {
+        !self.disabled && !self.roles.is_empty()
+    }
+
+    /// Whether nodes have set different roles without seeing each other's change.
+    pub fn has_conflicting_roles(&self) -> bool {
+        self.conflicts.contains(&Field::Roles)
+    }
+
     /// Whether the account can log in with a password.
     pub fn has_password(&self) -> bool {
         self.password.is_some()
@@ -243,8 +257,8 @@ impl Account {
             return Err(AccountError::NotLocal(name.clone()));
         }
         // A single sign-on account may have no roles: the person may have left every group that
-        // grants one.
-        if !(self.uses_sso() && self.roles.is_empty()) {
+        // grants one. Conflicting changes can leave no role either.
+        if !(self.roles.is_empty() && (self.uses_sso() || self.has_conflicting_roles())) {
             check_roles(&self.roles).or_else(|rule| invalid(format!("account {name}: {rule}")))?;
         }
         for token in &self.tokens {

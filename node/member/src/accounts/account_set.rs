@@ -8,7 +8,7 @@ use std::{
 use precinto_protocol::hash::Hash;
 use serde::{Deserialize, Serialize};
 
-use super::{Account, AccountError, ApiToken, SsoIdentity, erasure::ErasedAccounts};
+use super::{Account, AccountError, ApiToken, SsoIdentity, access::Field, erasure::ErasedAccounts};
 
 /// Maximum number of accounts of a node: more than any customs administration needs.
 const MAX_ACCOUNTS: usize = 10_000;
@@ -33,6 +33,8 @@ pub(super) struct AccountSet {
     /// a lookup reveals nothing.
     tokens: BTreeMap<Hash, String>,
     pub(super) erased: ErasedAccounts,
+    /// The account names and fields that a change has set explicitly, perhaps to the same values.
+    pub(super) decided: BTreeSet<(String, Field)>,
 }
 
 impl AccountSet {
@@ -140,6 +142,22 @@ impl AccountSet {
         }
         self.accounts.insert(account.name.clone(), Arc::new(account));
         Ok(())
+    }
+
+    /// Like [`AccountSet::change`], for a person's decision on `fields`. The decision is stored
+    /// even if it repeats the present values, and it ends a conflict about them.
+    pub(super) fn decide(
+        &mut self,
+        name: &str,
+        fields: &[Field],
+        set: impl FnOnce(&mut Account),
+    ) -> Result<(), AccountError> {
+        self.decided.extend(fields.iter().map(|field| (name.to_owned(), *field)));
+        self.change(name, |account| {
+            set(account);
+            account.conflicts.retain(|field| !fields.contains(field));
+            Ok(())
+        })
     }
 
     /// Applies a change to one account. Fails if the change leaves no enabled admin who can log in

@@ -4,7 +4,7 @@
 //! have a different pseudonym at each node, and would count as two people in a four-eyes approval.
 //! The nodes would also not recognize each other's idempotency keys.
 
-use super::{Account, AccountError, Accounts};
+use super::{Account, AccountError, Accounts, access::Field};
 use crate::accounts::Scope;
 
 impl Accounts {
@@ -26,7 +26,7 @@ impl Accounts {
                 "the copy has a password or uses single sign-on: export it again".into(),
             );
         }
-        self.change(None, move |account_set| {
+        self.change(None, move |account_set, _| {
             for existing in account_set.iter() {
                 let is_in_copy = |token: &super::ApiToken| {
                     copy.tokens.iter().any(|copied_token| copied_token.sha256 == token.sha256)
@@ -46,9 +46,11 @@ impl Accounts {
             if account_set.get(&copy.name).is_none() {
                 account_set.add(copy.clone())?;
             }
-            account_set.change(&copy.name.clone(), |account| {
+            account_set.decide(&copy.name, &[Field::Roles, Field::Disabled], |account| {
                 account.roles = copy.roles;
                 account.disabled = copy.disabled;
+            })?;
+            account_set.change(&copy.name, |account| {
                 account.tokens.clear();
                 copy.tokens.into_iter().try_for_each(|token| account.add_token(token))
             })

@@ -11,6 +11,7 @@
 //! dates from an earlier release. The manual calls a local account *unshared*. Sessions are always
 //! local.
 
+mod access;
 mod account;
 mod account_set;
 mod copy;
@@ -39,6 +40,7 @@ use parking_lot::{Mutex, RwLock};
 use precinto_protocol::{hash::Hash, identity::Role};
 use zeroize::Zeroizing;
 
+use access::Field;
 pub(crate) use account::role_names;
 pub use account::{Account, ApiToken, token_digest};
 pub use account::{MAX_NAME_BYTES, Scope, random_bytes};
@@ -55,7 +57,11 @@ pub use sso::{Person, SsoIdentity};
 use storage::Storage;
 use throttle::Throttle;
 
-use crate::{clock::now_ms, json_file, store::MemberStore};
+use crate::{
+    clock::now_ms,
+    json_file,
+    store::{KeyedRequest, MemberStore, Values},
+};
 
 /// The reason why an account could not be used or changed.
 #[derive(Debug, thiserror::Error)]
@@ -69,6 +75,19 @@ pub enum AccountError {
     /// The account has no such token.
     #[error("the account has no token {0:?}")]
     UnknownToken(String),
+    /// An earlier request with the same idempotency key has created the token.
+    #[error(
+        "the first request with this key has created the token {token:?} of account {account:?}, whose secret the node does not store"
+    )]
+    TokenCreated {
+        /// The account's name.
+        account: String,
+        /// The token's name.
+        token: String,
+    },
+    /// The idempotency key belongs to another request.
+    #[error("the idempotency key belongs to another request")]
+    KeyReused,
     /// The change would leave no admin who can manage accounts.
     #[error("{0:?} is the last enabled local account with the role `admin`")]
     LastAdmin(String),
@@ -232,7 +251,7 @@ impl Accounts {
     fn resolve_login(&self, digest: Hash, session: Option<(String, Duration)>) -> Option<Login> {
         let account_set = self.0.account_set();
         if let Some((name, remaining)) = session {
-            let account = account_set.get(&name).filter(|account| !account.disabled)?.clone();
+            let account = account_set.get(&name).filter(|account| account.can_log_in())?.clone();
             let roles = account.roles.clone();
             let credential = Credential::Session { digest, remaining };
             return Some(Login { account, roles, credential });
@@ -269,7 +288,7 @@ impl Accounts {
         // or ends this session afterwards.
         let account_set = self.0.account_set();
         let account = account_set.get(name).filter(|account| {
-            !account.disabled && account.password.as_deref() == Some(password_hash.as_str())
+            account.can_log_in() && account.password.as_deref() == Some(password_hash.as_str())
         });
         let account = account.ok_or(AccountError::WrongPassword)?.clone();
         Ok(NewSession::begin(&mut sessions, account))
@@ -312,26 +331,18 @@ impl Accounts {
         if let Some(password) = password {
             account.password = Some(self.0.validate_and_hash_password(name, password).await?);
         }
-        self.change(None, move |account_set| account_set.add(account)).await
+        self.change(None, move |account_set, _| account_set.add(account)).await
     }
 
     /// Replaces the roles of an account that does not use single sign-on.
     pub async fn set_roles(&self, name: &str, roles: BTreeSet<Role>) -> Result<(), AccountError> {
         self.refuse_sso_account(name)?;
-        self.change_account(name, None, |account| {
-            account.roles = roles;
-            Ok(())
-        })
-        .await
+        self.decide(name, Field::Roles, None, |account| account.roles = roles).await
     }
 
     /// Disables an account, which ends its sessions, or enables it again.
     pub async fn set_disabled(&self, name: &str, disabled: bool) -> Result<(), AccountError> {
-        self.change_account(name, None, move |account| {
-            account.disabled = disabled;
-            Ok(())
-        })
-        .await
+        self.decide(name, Field::Disabled, None, move |account| account.disabled = disabled).await
     }
 
     /// Replaces an account's password, and ends the account's sessions.
@@ -371,15 +382,12 @@ impl Accounts {
         kept_session: Option<Hash>,
     ) -> Result<(), AccountError> {
         let hash = self.0.validate_and_hash_password(name, password).await?;
-        self.change_account(name, kept_session, |account| {
-            account.password = Some(hash);
-            Ok(())
-        })
-        .await
+        self.decide(name, Field::Password, kept_session, |account| account.password = Some(hash))
+            .await
     }
 
     /// Adds a token to an account. Returns the token's secret text, which cannot be retrieved
-    /// later. Without a `lifetime`, the token never expires.
+    /// later. Without a `lifetime`, the token never expires. A repetition of `request` fails.
     pub async fn add_token(
         &self,
         account: &str,
@@ -387,18 +395,26 @@ impl Accounts {
         roles: BTreeSet<Role>,
         monitoring: bool,
         lifetime: Option<Duration>,
+        request: Option<KeyedRequest>,
     ) -> Result<(String, ApiToken), AccountError> {
         self.refuse_sso_account(account)?;
         let lifetime_ms = lifetime.map(|lifetime| lifetime.as_millis() as u64);
         let (token, stored) = ApiToken::new(name, roles, now_ms(), lifetime_ms);
         let stored = ApiToken { monitoring, ..stored };
-        self.change_account(account, None, move |account| {
-            if !stored.roles.is_subset(&account.roles) {
-                let rule = "a token's roles must be among the account's".to_owned();
-                return Err(AccountError::Invalid(rule));
+        let account = account.to_owned();
+        self.change(None, move |account_set, values| {
+            let first_attempt = request.map_or(Ok(None), |it| it.record(values));
+            if first_attempt.map_err(|_| AccountError::KeyReused)?.is_some() {
+                return Err(AccountError::TokenCreated { account, token: stored.name });
             }
-            account.add_token(stored.clone())?;
-            Ok((token, stored))
+            account_set.change(&account, |account| {
+                if !stored.roles.is_subset(&account.roles) {
+                    let rule = "a token's roles must be among the account's".to_owned();
+                    return Err(AccountError::Invalid(rule));
+                }
+                account.add_token(stored.clone())?;
+                Ok((token, stored))
+            })
         })
         .await
     }
@@ -406,7 +422,7 @@ impl Accounts {
     /// Revokes the token `name` of an account.
     pub async fn revoke_token(&self, account: &str, name: &str) -> Result<(), AccountError> {
         let name = name.to_owned();
-        self.change_account(account, None, move |account| {
+        self.change_account(account, move |account| {
             let count_before = account.tokens.len();
             account.tokens.retain(|token| token.name != name);
             if account.tokens.len() == count_before {
@@ -417,21 +433,33 @@ impl Accounts {
         .await
     }
 
+    /// Runs [`AccountSet::decide`] for one field.
+    async fn decide(
+        &self,
+        name: &str,
+        field: Field,
+        kept_session: Option<Hash>,
+        set: impl FnOnce(&mut Account) + Send + 'static,
+    ) -> Result<(), AccountError> {
+        let name = name.to_owned();
+        self.change(kept_session, move |account_set, _| account_set.decide(&name, &[field], set))
+            .await
+    }
+
     async fn change_account<T: Send + 'static>(
         &self,
         name: &str,
-        kept_session: Option<Hash>,
         change: impl FnOnce(&mut Account) -> Result<T, AccountError> + Send + 'static,
     ) -> Result<T, AccountError> {
         let name = name.to_owned();
-        self.change(kept_session, move |account_set| account_set.change(&name, change)).await
+        self.change(None, move |account_set, _| account_set.change(&name, change)).await
     }
 
     /// Runs [`Shared::change`], which completes even if the client disconnects.
     async fn change<T: Send + 'static>(
         &self,
         kept_session: Option<Hash>,
-        change: impl FnOnce(&mut AccountSet) -> Result<T, AccountError> + Send + 'static,
+        change: impl FnOnce(&mut AccountSet, &mut Values) -> Result<T, AccountError> + Send + 'static,
     ) -> Result<T, AccountError> {
         let shared = self.0.clone();
         let work = move || shared.change(kept_session, change);
@@ -445,7 +473,7 @@ impl Shared {
     fn change<T>(
         &self,
         kept_session: Option<Hash>,
-        change: impl FnOnce(&mut AccountSet) -> Result<T, AccountError>,
+        change: impl FnOnce(&mut AccountSet, &mut Values) -> Result<T, AccountError>,
     ) -> Result<T, AccountError> {
         let mut storage = self.storage.lock();
         let result = storage.change(change);
@@ -455,8 +483,7 @@ impl Shared {
         self.last_use.lock().forget(|name| after.erased.has_name(name));
         for old in before.iter() {
             let keeps_sessions = after.get(&old.name).is_some_and(|new| {
-                !new.disabled
-                    && !new.roles.is_empty()
+                new.can_log_in()
                     && new.password == old.password
                     && new.pseudonym_seed == old.pseudonym_seed
             });

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, path::Path};
 
 use precinto_protocol::hash::Hash;
 
-use super::{AccountError, ApiToken, account_set::AccountSet, storage::Storage};
+use super::{AccountError, ApiToken, access::Field, account_set::AccountSet, storage::Storage};
 use crate::{clock::now_ms, store::MemberStore};
 
 /// Result of [`restore_accounts`].
@@ -34,7 +34,7 @@ pub fn restore_accounts(
 ) -> Result<RestoredAccounts, AccountError> {
     let storage = Storage::open(path, store);
     let mut storage = storage.map_err(|error| AccountError::Invalid(error.to_string()))?;
-    storage.change(|account_set| {
+    storage.change(|account_set, _| {
         disable_and_reissue(account_set, accounts_to_disable, tokens_to_reissue, token_name)
     })
 }
@@ -46,10 +46,7 @@ fn disable_and_reissue(
     token_name: &str,
 ) -> Result<RestoredAccounts, AccountError> {
     for name in accounts_to_disable {
-        account_set.change(name, |account| {
-            account.disabled = true;
-            Ok(())
-        })?;
+        account_set.decide(name, &[Field::Disabled], |account| account.disabled = true)?;
     }
     let mut restored = RestoredAccounts::default();
     let now_ms = now_ms();

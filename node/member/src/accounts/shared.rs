@@ -5,9 +5,11 @@
 //! | `account/<seed>` | The name, the single sign-on identity and the [`Claim`] |
 //! | `roles/<seed>`, `password/<seed>` | The roles; the hash of the password |
 //! | `disabled/<seed>` | Whether the account is disabled; absent if it never was |
+//! | `access/<seed>/<field>/<writer>` | A [decision](super::access) on one of those three fields |
 //! | `token/<seed>/<digest>` | An API token |
 //! | `revoked/<digest>` | The names of a revoked token and of its account |
 //! | `erased/<seed>` | The final marker of an [erased](super::erasure) account |
+//! | `request/<digest>` | A [request](crate::store::requests) that has created a token |
 //!
 //! The keys identify an account by its pseudonym seed, not by its name. If two admins create
 //! accounts of the same name at two nodes, one account wins. The two are not merged, so the winner
@@ -21,14 +23,14 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-use precinto_protocol::identity::Role;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
-    Account, ApiToken, SsoIdentity, account_set::AccountSet, erasure::ErasedAccounts, role_names,
+    Account, ApiToken, SsoIdentity, access::Field, account_set::AccountSet,
+    erasure::ErasedAccounts, role_names,
 };
-use crate::store::{Values, apply_difference, decode, with_prefix};
+use crate::store::{Values, apply_difference, decode, requests, with_prefix};
 
 /// The section of the member store.
 pub(crate) const SECTION: &str = "accounts";
@@ -57,26 +59,44 @@ struct Header {
     claim: Claim,
 }
 
-#[derive(Default, Serialize, Deserialize)]
-struct Roles(#[serde(with = "role_names")] BTreeSet<Role>);
-
+/// Returns a shared account without its roles, its status and its password.
 fn read(values: &Values, seed: &str) -> Option<Account> {
     let Header { name, sso, claim } = decode(values, &format!("account/{seed}"))?;
-    let Roles(roles) = decode(values, &format!("roles/{seed}")).unwrap_or_default();
     let mut tokens =
         Vec::from_iter(with_prefix::<ApiToken>(values, &format!("token/{seed}/")).into_values());
     tokens.sort_by_key(|token| token.created_ms);
     Some(Account {
-        name,
-        roles,
-        disabled: decode(values, &format!("disabled/{seed}")).unwrap_or(false),
-        password: decode(values, &format!("password/{seed}")),
         tokens,
-        pseudonym_seed: seed.parse().ok()?,
         sso,
         claim: Some(claim),
-        former_seeds: BTreeSet::new(),
+        ..Account::without_access(name, seed.parse().ok()?)
     })
+}
+
+/// Returns the fields of an account that the store holds. For a local account, that is only the
+/// status, which also applies to its copies at other nodes.
+pub(super) fn stored_fields(account: &Account) -> &'static [Field] {
+    match account.is_shared() {
+        true => &Field::ALL,
+        false if account.name == EMERGENCY_ACCOUNT => &[],
+        false => &[Field::Disabled],
+    }
+}
+
+/// Sets the fields that the store holds to the values that are in force.
+fn apply_decisions(account: &mut Account, values: &Values, written_ms: &dyn Fn(&str) -> u64) {
+    let seed = account.pseudonym_seed.to_hex();
+    for &field in stored_fields(account) {
+        let Some(resolved) = field.resolve(values, &seed, written_ms) else { continue };
+        match field {
+            Field::Roles => {
+                account.roles = role_names::deserialize(&resolved.value).unwrap_or_default()
+            }
+            Field::Disabled => account.disabled = resolved.value != false,
+            Field::Password => account.password = resolved.value.as_str().map(str::to_owned),
+        }
+        account.conflicts.extend(resolved.is_conflict.then_some(field));
+    }
 }
 
 fn header_entry(account: &Account) -> (String, Value) {
@@ -91,16 +111,13 @@ fn header_entry(account: &Account) -> (String, Value) {
 fn to_values(account: &Account) -> Values {
     let seed = account.pseudonym_seed.to_hex();
     let mut values = Values::from([header_entry(account)]);
-    values.insert(format!("roles/{seed}"), json!(Roles(account.roles.clone())));
-    values.extend(account.password.as_ref().map(|hash| (format!("password/{seed}"), json!(hash))));
-    values.extend(account.disabled.then(|| (disabled_key(account), true.into())));
     for token in &account.tokens {
         values.insert(format!("token/{seed}/{}", token.sha256.to_hex()), json!(token));
     }
     values
 }
 
-/// Stores a shared account.
+/// Stores a shared account, except for its [fields](Field).
 pub(super) fn write(values: &mut Values, account: &Account) {
     let stored = read(values, &account.pseudonym_seed.to_hex());
     apply_difference(
@@ -121,24 +138,21 @@ pub(super) fn revoke(values: &mut Values, account: &Account, token: &ApiToken) {
     values.insert(revocation_key(token), json!({ "user": account.name, "revoked": token.name }));
 }
 
-/// Stores whether a local account is disabled, which also applies to its copies at other nodes.
-pub(super) fn write_disabled(values: &mut Values, account: &Account) {
-    values.insert(disabled_key(account), account.disabled.into());
-}
-
-fn disabled_key(account: &Account) -> String {
-    format!("disabled/{}", account.pseudonym_seed.to_hex())
-}
-
 fn revocation_key(token: &ApiToken) -> String {
     format!("{REVOCATION_PREFIX}{}", token.sha256.to_hex())
 }
 
 /// Returns the accounts that are in force at a node with these local accounts.
-pub(super) fn combine(local: &[Account], values: &Values) -> AccountSet {
+/// `written_ms` returns the time of a key's last write.
+pub(super) fn combine(
+    local: &[Account],
+    values: &Values,
+    written_ms: &dyn Fn(&str) -> u64,
+) -> AccountSet {
     let seeds = values.keys().filter_map(|key| key.strip_prefix("account/"));
     let mut candidates = Vec::from_iter(seeds.filter_map(|seed| read(values, seed)));
     candidates.extend_from_slice(local);
+    candidates.iter_mut().for_each(|it| apply_decisions(it, values, written_ms));
     let erased = ErasedAccounts::read(values);
     candidates.retain(|it| !erased.covers(it));
     // Sort by precedence, highest first. The first valid account of each name wins.
@@ -163,10 +177,6 @@ pub(super) fn combine(local: &[Account], values: &Values) -> AccountSet {
                 winner.former_seeds.insert(account.pseudonym_seed);
             }
         } else if account.validate().is_ok() {
-            if account.name != EMERGENCY_ACCOUNT {
-                account.disabled =
-                    decode(values, &disabled_key(&account)).unwrap_or(account.disabled);
-            }
             account.tokens.retain(|token| !values.contains_key(&revocation_key(token)));
             names_by_identity.extend(account.sso.clone().map(|it| (it, account.name.clone())));
             winners.insert(account.name.clone(), account);
@@ -188,6 +198,10 @@ pub(crate) fn describe_changes(stored: &Values, changes: &[(&str, Option<&Value>
         let header =
             received.get(header_key.as_str()).copied().flatten().or(stored.get(&header_key));
         let user = header.map(|it| &it["name"]);
+        let (field, value) = match field {
+            "access" => (parts.next().unwrap_or_default(), value.map(|it| &it["value"])),
+            _ => (field, value),
+        };
         match (field, value) {
             ("revoked", Some(names)) => names.clone(),
             ("roles", _) => json!({ "user": user, "roles": value }),
@@ -199,14 +213,27 @@ pub(crate) fn describe_changes(stored: &Values, changes: &[(&str, Option<&Value>
             (_, None) => json!({ "user": user, "removed": field }),
         }
     };
-    changes.iter().map(describe).collect()
+    let changes = changes.iter().filter(|(key, _)| !key.starts_with(requests::PREFIX));
+    // A decision and its plain key have the same description.
+    let mut described = BTreeSet::new();
+    let is_first = |(key, description): &(&str, Value)| {
+        described.insert((key.split('/').nth(1).map(str::to_owned), description.to_string()))
+    };
+    changes.map(|it| (it.0, describe(it))).filter(is_first).map(|(_, it)| it).collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use precinto_protocol::hash::Hash;
+    use precinto_protocol::{hash::Hash, identity::Role};
 
     use super::*;
+
+    /// Stores a shared account as release 0.6 does.
+    fn write_plain(values: &mut Values, account: &Account) {
+        write(values, account);
+        let key = Field::Roles.plain_key(&account.pseudonym_seed.to_hex());
+        values.insert(key, Field::Roles.value_of(account));
+    }
 
     fn local(name: &str, seed: u8) -> Account {
         Account {
@@ -227,13 +254,13 @@ mod tests {
     /// Returns the name, the seed and the former seeds of each account that is in force.
     fn winners(accounts: &[Account]) -> String {
         let mut values = Values::new();
-        accounts.iter().filter(|it| it.is_shared()).for_each(|it| write(&mut values, it));
+        accounts.iter().filter(|it| it.is_shared()).for_each(|it| write_plain(&mut values, it));
         let local = Vec::from_iter(accounts.iter().filter(|it| !it.is_shared()).cloned());
         let describe = |it: &Account| {
             let former = Vec::from_iter(it.former_seeds.iter().map(|seed| seed.0[0]));
             format!("{} {} {former:?}", it.name, it.pseudonym_seed.0[0])
         };
-        Vec::from_iter(combine(&local, &values).iter().map(|it| describe(it))).join(", ")
+        Vec::from_iter(combine(&local, &values, &|_| 0).iter().map(|it| describe(it))).join(", ")
     }
 
     #[test]
@@ -271,9 +298,10 @@ mod tests {
         let accounts = [local("admin", 1), local("ana", 2), local("eva", 3)];
         let mut values = Values::new();
         for account in &accounts[..2] {
-            write_disabled(&mut values, &Account { disabled: true, ..account.clone() });
+            values.insert(Field::Disabled.plain_key(&account.pseudonym_seed.to_hex()), true.into());
         }
-        let disabled = Vec::from_iter(combine(&accounts, &values).iter().map(|it| it.disabled));
+        let disabled =
+            Vec::from_iter(combine(&accounts, &values, &|_| 0).iter().map(|it| it.disabled));
         assert_eq!(disabled, [false, true, false]);
     }
 
@@ -282,23 +310,29 @@ mod tests {
         let plain = shared("ana", 1, false, 1);
         let tokens =
             [3, 1, 2].map(|time_ms| ApiToken::new("t", plain.roles.clone(), time_ms, None).1);
-        let full = Account {
-            password: Some("hash".into()),
-            disabled: true,
-            tokens: tokens.into(),
-            ..plain.clone()
-        };
         let mut values = Values::new();
-        write(&mut values, &full);
+        write(&mut values, &Account { tokens: tokens.into(), ..plain.clone() });
         let seed = "01".repeat(32);
         let stored = read(&values, &seed).unwrap();
-        assert_eq!((stored.password.as_deref(), stored.disabled), (Some("hash"), true));
         assert_eq!(Vec::from_iter(stored.tokens.iter().map(|it| it.created_ms)), [1, 2, 3]);
         write(&mut values, &plain);
-        assert_eq!(
-            Vec::from_iter(values.into_keys()),
-            [format!("account/{seed}"), format!("roles/{seed}")]
-        );
+        assert_eq!(Vec::from_iter(values.into_keys()), [format!("account/{seed}")]);
+    }
+
+    #[test]
+    fn a_decision_is_described_once_and_a_request_never() {
+        let stored = Values::from([("account/1".into(), json!({ "name": "ana" }))]);
+        let decision = json!({ "value": true, "time_ms": 1, "replaces": {} });
+        let plain = json!(true);
+        let changes = [
+            ("access/1/disabled/w", Some(&decision)),
+            ("disabled/1", Some(&plain)),
+            ("request/2", Some(&plain)),
+        ];
+        for count in [1, 3] {
+            let described = describe_changes(&stored, &changes[..count]);
+            assert_eq!(described, [json!({ "user": "ana", "disabled": true })]);
+        }
     }
 
     #[test]

@@ -8,15 +8,19 @@ use precinto_protocol::hash::Hash;
 
 use super::{
     Account, AccountError, Accounts,
+    access::Field,
     shared::{Claim, EMERGENCY_ACCOUNT},
 };
 use crate::clock::now_ms;
+
+/// Maximum number of conflicts that the problem names.
+const MAX_NAMED_CONFLICTS: usize = 10;
 
 impl Accounts {
     /// Shares this node's version of an account with all nodes of the member. Sharing it again has
     /// no effect.
     pub async fn share(&self, name: &str) -> Result<(), AccountError> {
-        self.change_account(name, None, claim_name).await
+        self.change_account(name, claim_name).await
     }
 
     /// Shares all accounts except the initial ones, which were created with the node. Call this
@@ -30,7 +34,7 @@ impl Accounts {
         if names.is_empty() {
             return Ok(());
         }
-        self.0.change(None, |account_set| {
+        self.0.change(None, |account_set, _| {
             names.iter().try_for_each(|name| account_set.change(name, claim_name))
         })
     }
@@ -45,7 +49,29 @@ impl Accounts {
     /// Applies the changes that a sibling has made to the member store.
     pub fn reload(&self) -> Result<(), AccountError> {
         // Every change, even an empty one, loads the accounts again.
-        self.0.change(None, |_| Ok(()))
+        self.0.change(None, |_, _| Ok(()))
+    }
+
+    /// Describes the accounts that nodes have changed without seeing each other's change, if there
+    /// are any.
+    pub fn conflicts(&self) -> Option<String> {
+        let describe = |account: &Account, field: &Field| {
+            let roles = Vec::from_iter(account.roles.iter().map(|role| role.name())).join(", ");
+            let outcome = match field {
+                Field::Roles if roles.is_empty() => "has no role".into(),
+                Field::Roles => format!("has only these roles: {roles}"),
+                Field::Disabled => "is disabled".into(),
+                Field::Password => "has no password".into(),
+            };
+            format!("account {} {outcome}", account.name)
+        };
+        let account_set = self.0.account_set();
+        let mut all = account_set
+            .iter()
+            .flat_map(|account| account.conflicts.iter().map(move |it| describe(account, it)));
+        let mut named = Vec::from_iter(all.by_ref().take(MAX_NAMED_CONFLICTS));
+        named.extend(Some(all.count()).filter(|it| *it > 0).map(|it| format!("and {it} more")));
+        (!named.is_empty()).then(|| format!("after conflicting changes, {}", named.join("; ")))
     }
 
     /// Whether two pseudonyms in a channel belong to one person. A person has several pseudonyms if

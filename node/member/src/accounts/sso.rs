@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, net::IpAddr, sync::Arc, time::Instant};
 use precinto_protocol::{hash::Hash, identity::Role};
 use serde::{Deserialize, Serialize};
 
-use super::{Account, AccountError, Accounts, NewSession};
+use super::{Account, AccountError, Accounts, NewSession, access::Field};
 
 /// Identifies a person at an identity provider. It stays the same if the person's name changes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -68,16 +68,13 @@ impl Accounts {
     pub async fn store_sso_account(&self, name: &str, person: &Person) -> Result<(), AccountError> {
         let identity = person.identity.clone();
         let new_account = Account::for_person(name, person)?;
-        self.change(None, move |account_set| {
+        self.change(None, move |account_set, _| {
             let Some(name) =
                 account_set.find_by_sso_identity(&identity).map(|account| account.name.clone())
             else {
                 return account_set.add(new_account);
             };
-            account_set.change(&name, |account| {
-                account.roles = new_account.roles;
-                Ok(())
-            })
+            account_set.decide(&name, &[Field::Roles], |account| account.roles = new_account.roles)
         })
         .await
     }
@@ -88,9 +85,7 @@ impl Accounts {
         // ends sessions, so a concurrent change is either visible here or ends this session
         // afterwards.
         let mut sessions = self.0.sessions.lock();
-        let account = self
-            .find_by_sso_identity(identity)
-            .filter(|account| !account.disabled && !account.roles.is_empty())?;
+        let account = self.find_by_sso_identity(identity).filter(|account| account.can_log_in())?;
         Some(NewSession::begin(&mut sessions, account))
     }
 

@@ -130,7 +130,7 @@ async fn a_token_has_only_the_roles_that_its_account_still_has() {
     let (_directory, accounts) =
         create(&[Account::new("risk", [Officer, Analyst].into()).unwrap()]);
     let add = |name, roles: &[Role]| {
-        accounts.add_token("risk", name, roles.iter().copied().collect(), false, None)
+        accounts.add_token("risk", name, roles.iter().copied().collect(), false, None, None)
     };
     assert_eq!(
         message(add("admin", &[Admin]).await),
@@ -151,7 +151,7 @@ async fn a_scoped_token_works_without_roles_until_it_expires() {
     for (name, monitoring, scope) in
         [("monitor", true, Scope::Monitoring), ("restore", false, Scope::Restore)]
     {
-        let added = accounts.add_token("ana", name, [].into(), monitoring, Some(HOUR));
+        let added = accounts.add_token("ana", name, [].into(), monitoring, Some(HOUR), None);
         let (token, stored) = added.await.unwrap();
         assert_eq!(stored.expires_ms, Some(stored.created_ms + 3_600_000));
         let login = accounts.authenticate(&token, true).unwrap();
@@ -159,7 +159,8 @@ async fn a_scoped_token_works_without_roles_until_it_expires() {
         assert!(login.roles.is_empty());
         assert!(login.account.token_scope(&token_digest(&token)) == Some(scope));
     }
-    let added = accounts.add_token("ana", "expired", [Officer].into(), false, Some(Duration::ZERO));
+    let added =
+        accounts.add_token("ana", "expired", [Officer].into(), false, Some(Duration::ZERO), None);
     assert!(!accepts(&accounts, &added.await.unwrap().0));
 }
 

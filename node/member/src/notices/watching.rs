@@ -130,7 +130,19 @@ impl WatchLists {
         account: &str,
         change: impl FnOnce(&mut Watch) -> Result<(), E>,
     ) -> Result<Watch, E> {
-        self.store.change(&section_name(account), |values| {
+        self.change_operators(account, &[], change)
+    }
+
+    /// Like [`WatchLists::change`], for a change that adds or removes the operators with these
+    /// lookup tags. Each of them is stored as a new decision, even if the list stays the same.
+    pub fn change_operators<E: From<StoreError>>(
+        &self,
+        account: &str,
+        tags: &[Hash],
+        change: impl FnOnce(&mut Watch) -> Result<(), E>,
+    ) -> Result<Watch, E> {
+        self.store.change_and_rewrite(&section_name(account), |values, rewrites| {
+            tags.iter().for_each(|tag| rewrites.insert(format!("operator/{}", tag.to_hex())));
             let before = Watch::from_values(values);
             let mut watch = before.clone();
             change(&mut watch)?;

@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     fmt, fs,
-    os::unix::fs::{DirBuilderExt, PermissionsExt},
+    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use zeroize::Zeroizing;
 
-use super::section::{Entry, Section, Values};
-use crate::{FileKey, clock::now_ms, json_file};
+use super::section::{Entry, Rewrites, Section, Values};
+use crate::{FileKey, clock::now_ms, json_file, webhooks::RestoredWebhooks};
 
 /// The store's directory, inside a channel's directory `saved`.
 const DIRECTORY: &str = "member";
@@ -48,7 +48,7 @@ pub struct StoreError {
 }
 
 impl StoreError {
-    pub(super) fn new(path: &Path, problem: impl fmt::Display) -> StoreError {
+    pub(crate) fn new(path: &Path, problem: impl fmt::Display) -> StoreError {
         StoreError { path: path.into(), problem: problem.to_string() }
     }
 }
@@ -91,6 +91,9 @@ struct Shared {
     write_lock: Mutex<()>,
     /// The sequence number of the newest entry. It changes only while `sections` is locked.
     sequence: watch::Sender<u64>,
+    restored_webhooks: RestoredWebhooks,
+    /// Returns the Unix time in milliseconds, by which writes are dated.
+    clock: fn() -> u64,
 }
 
 impl MemberStore {
@@ -99,6 +102,14 @@ impl MemberStore {
     /// # Errors
     /// If a file is damaged, or other users can read it.
     pub fn open(saved_dir: &Path, key: Option<FileKey>) -> Result<MemberStore, StoreError> {
+        MemberStore::open_with_clock(saved_dir, key, now_ms)
+    }
+
+    pub(super) fn open_with_clock(
+        saved_dir: &Path,
+        key: Option<FileKey>,
+        clock: fn() -> u64,
+    ) -> Result<MemberStore, StoreError> {
         let mut sections = BTreeMap::new();
         let mut sequence = 0;
         for (name, path) in json_files(&saved_dir.join(DIRECTORY))? {
@@ -107,7 +118,7 @@ impl MemberStore {
                 StoreError::new(&path, format!("{problem}. {advice}"))
             };
             let text = read_secret(&path, key.as_ref())?;
-            let file: SectionFile = serde_json::from_str(&text).map_err(|it| damaged(&it))?;
+            let mut file: SectionFile = serde_json::from_str(&text).map_err(|it| damaged(&it))?;
             if file.version != VERSION {
                 return Err(StoreError::new(&path, "a later release wrote this file"));
             }
@@ -116,6 +127,8 @@ impl MemberStore {
             }
             let mut section = Section::default();
             section.bytes = text.len();
+            // Siblings get the entries in this order, on which `accounts::access` relies.
+            file.entries.sort_by(|one, other| one.order().cmp(&other.order()));
             for entry in file.entries {
                 sequence += 1;
                 section.insert(entry, sequence);
@@ -128,6 +141,8 @@ impl MemberStore {
             sections: RwLock::new(sections),
             write_lock: Mutex::default(),
             sequence: watch::Sender::new(sequence),
+            restored_webhooks: RestoredWebhooks::open(saved_dir)?,
+            clock,
         })))
     }
 
@@ -148,6 +163,11 @@ impl MemberStore {
         *self.0.sequence.borrow()
     }
 
+    /// Returns the webhooks that this copy of the store has only from a backup.
+    pub fn restored_webhooks(&self) -> &RestoredWebhooks {
+        &self.0.restored_webhooks
+    }
+
     pub(super) fn file_key(&self) -> Option<&FileKey> {
         self.0.key.as_ref()
     }
@@ -165,11 +185,14 @@ impl MemberStore {
         self.section(name).values.clone()
     }
 
-    /// Returns a function that gives the time of the last write of a key in a section, by the
-    /// writer's clock.
-    pub(crate) fn write_times(&self, name: &str) -> impl Fn(&str) -> u64 + use<> {
+    /// Returns the values of a section, and a function that gives the time of the last write of a
+    /// key, by the writer's clock.
+    pub(crate) fn read_with_times(
+        &self,
+        name: &str,
+    ) -> (Arc<Values>, impl Fn(&str) -> u64 + use<>) {
         let section = self.section(name);
-        move |key| section.written_ms(key)
+        (section.values.clone(), move |key: &str| section.written_ms(key))
     }
 
     /// Applies `change` to the values of a section, and returns its result once they are on disk.
@@ -179,11 +202,22 @@ impl MemberStore {
         name: &str,
         change: impl FnOnce(&mut Values) -> Result<T, E>,
     ) -> Result<T, E> {
+        self.change_and_rewrite(name, |values, _| change(values))
+    }
+
+    /// Like [`MemberStore::change`], for a decision that must be stored even if it repeats this
+    /// node's values.
+    pub fn change_and_rewrite<T, E: From<StoreError>>(
+        &self,
+        name: &str,
+        change: impl FnOnce(&mut Values, &mut Rewrites<'_>) -> Result<T, E>,
+    ) -> Result<T, E> {
         let guard = self.0.write_lock.lock();
         let section = self.section(name);
         let mut values = Values::clone(&section.values);
-        let result = change(&mut values)?;
-        self.write(&guard, name, section.entries_for_change(&values, now_ms()))?;
+        let mut rewrites = section.begin_change((self.0.clock)());
+        let result = change(&mut values, &mut rewrites)?;
+        self.write(&guard, name, rewrites.into_entries(&values))?;
         Ok(result)
     }
 
@@ -249,8 +283,7 @@ impl MemberStore {
         }
         section.bytes = text.len();
         let encrypted = self.file_key().map(|key| key.encrypt(&text));
-        let created = fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.0.directory);
-        created
+        json_file::create_private_directory(&self.0.directory)
             .and_then(|()| json_file::replace(&path, encrypted.as_ref().unwrap_or(&text)))
             .map_err(|error| StoreError::new(&path, error))?;
         let mut sections = self.0.sections.write();

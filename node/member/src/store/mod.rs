@@ -7,7 +7,9 @@
 //! and accepts writes even while it is alone, so that an admin can always revoke a token. The store
 //! consists of *sections*, each a map from keys to JSON values. Of two writes to one key, the later
 //! one wins. Keys are therefore small: one token, one password, one watched operator. The module
-//! that uses a section defines its keys.
+//! that uses a section defines its keys. A person's decision is [written again](Rewrites) even if
+//! it changes nothing at its node. Accounts add a rule that needs no clock: of two changes that did
+//! not see each other, the one with less access wins.
 //!
 //! [`Siblings`] builds and applies the updates that keep the copies equal, and the server carries
 //! them. Each node also publishes a [`Profile`], from which its siblings take its safeguards.
@@ -22,6 +24,7 @@
 mod files;
 mod migration;
 mod profile;
+pub(crate) mod requests;
 mod section;
 mod siblings;
 #[cfg(test)]
@@ -30,5 +33,7 @@ mod update;
 
 pub use files::{MemberStore, StoreError};
 pub use profile::{Profile, Safeguards};
+pub use requests::KeyedRequest;
+pub use section::Rewrites;
 pub(crate) use section::{Values, apply_difference, decode, with_prefix};
 pub use siblings::Siblings;

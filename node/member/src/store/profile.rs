@@ -114,14 +114,17 @@ impl Siblings {
     /// # Errors
     /// `sibling-outdated`.
     pub fn check_release(&self, consequence: &str) -> Result<(), NodeError> {
-        let is_older = |node: &NodeId| {
-            self.is_outdated(*node) || self.field::<u32>("data-format", *node).is_none()
-        };
+        let is_older = |node: &NodeId| !self.has_present_format(*node);
         let Some(node) = self.active().into_iter().find(is_older) else { return Ok(()) };
         let message = format!(
             "node {node} of this member has not reported release 0.7 or later, and an earlier release {consequence}"
         );
         Err(NodeError::new(codes::SIBLING_OUTDATED, message))
+    }
+
+    /// Whether a sibling is known to run release 0.7 or later.
+    pub fn has_present_format(&self, node: NodeId) -> bool {
+        !self.is_outdated(node) && self.field::<u32>("data-format", node).is_some()
     }
 
     /// Whether a node has ever published its profile, which no node of release 0.5 does.
@@ -196,6 +199,9 @@ impl Siblings {
                 differences.push(format!("node {node} runs release 0.5 or earlier, so it shares no accounts, revocations or safeguards"));
             } else if self.is_unreachable(node) {
                 differences.push(format!("node {node} exchanges no updates with this node, so either may lack the other's latest decisions"));
+            }
+            if self.has_profile(node) && !self.is_outdated(node) && !self.has_present_format(node) {
+                differences.push(format!("node {node} runs release 0.6, so the later of two conflicting changes of an account wins, even if it gives more access"));
             }
             if let Some(names) = self.unequal_settings(node).filter(|it| !it.is_empty()) {
                 differences.push(format!("node {node} has other values for {}", names.join(", ")));

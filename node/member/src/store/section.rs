@@ -1,6 +1,11 @@
 //! One section of the store in memory, and the rule that decides between two writes of a key.
 
-use std::{cmp::Ordering, collections::BTreeMap, ops::Bound, sync::Arc};
+use std::{
+    cmp::Ordering,
+    collections::{BTreeMap, BTreeSet},
+    ops::Bound,
+    sync::Arc,
+};
 
 use precinto_protocol::{aeo::DAY_MS, hash::tagged};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -35,6 +40,11 @@ impl Entry {
         Entry { id: id_of(key), time_ms, content: value.map(|it| (key.to_owned(), it.clone())) }
     }
 
+    /// Returns the time and the key, by which entries are numbered in the order of their writes.
+    pub(super) fn order(&self) -> (u64, Option<&String>) {
+        (self.time_ms, self.content.as_ref().map(|(key, _)| key))
+    }
+
     /// Whether the id is the hash of the key, and the time is far enough from overflow that a later
     /// write can have a greater time.
     pub(super) fn is_valid(&self) -> bool {
@@ -57,6 +67,47 @@ struct Version {
     sequence: u64,
 }
 
+/// The keys that a change writes even if their values stay the same. A sibling may have changed
+/// such a key in the meantime, and a person's later decision must replace that change.
+pub struct Rewrites<'a> {
+    section: &'a Section,
+    now_ms: u64,
+    times_ms: BTreeMap<String, u64>,
+}
+
+impl Rewrites<'_> {
+    /// Writes the value that the change leaves under `key`, or else deletes the key.
+    pub fn insert(&mut self, key: String) {
+        self.insert_after(key, 0);
+    }
+
+    /// Like [`Rewrites::insert`], but dates the write after `time_ms`. Returns the write's time.
+    pub(crate) fn insert_after(&mut self, key: String, time_ms: u64) -> u64 {
+        let time_ms = self.time_of(&key).max(time_ms + 1);
+        self.times_ms.insert(key, time_ms);
+        time_ms
+    }
+
+    /// Returns the time of the last write of a key, including a write by this change.
+    pub(crate) fn written_ms(&self, key: &str) -> u64 {
+        self.times_ms.get(key).copied().unwrap_or_else(|| self.section.written_ms(key))
+    }
+
+    fn time_of(&self, key: &str) -> u64 {
+        let after_stored = || self.now_ms.max(self.section.written_ms(key) + 1);
+        self.times_ms.get(key).copied().unwrap_or_else(after_stored)
+    }
+
+    /// Returns the entries that turn the section's values into `changed`, sorted by key.
+    pub(super) fn into_entries(self, changed: &Values) -> Vec<Entry> {
+        let stored = &self.section.values;
+        let all_keys = stored.keys().chain(changed.keys());
+        let different = all_keys.filter(|key| stored.get(*key) != changed.get(*key));
+        let keys = BTreeSet::from_iter(different.chain(self.times_ms.keys()));
+        keys.into_iter().map(|key| Entry::new(key, changed.get(key), self.time_of(key))).collect()
+    }
+}
+
 #[derive(Clone, Default)]
 pub(super) struct Section {
     pub(super) values: Arc<Values>,
@@ -68,15 +119,9 @@ pub(super) struct Section {
 }
 
 impl Section {
-    /// Returns the entries that turn this section's values into `changed`.
-    pub(super) fn entries_for_change(&self, changed: &Values, now_ms: u64) -> Vec<Entry> {
-        let deleted = self.values.keys().filter(|key| !changed.contains_key(*key));
-        let written = changed.keys().filter(|key| self.values.get(*key) != changed.get(*key));
-        let to_entry = |key: &String| {
-            let earliest_ms = self.versions.get(&id_of(key)).map_or(0, |it| it.time_ms + 1);
-            Entry::new(key, changed.get(key), now_ms.max(earliest_ms))
-        };
-        deleted.chain(written).map(to_entry).collect()
+    /// Begins a change at the time `now_ms`.
+    pub(super) fn begin_change(&self, now_ms: u64) -> Rewrites<'_> {
+        Rewrites { section: self, now_ms, times_ms: BTreeMap::new() }
     }
 
     /// Whether `entry` replaces this section's version of its key. The later write wins. At equal
@@ -216,11 +261,30 @@ mod tests {
             [("same", 1), ("ahead", 2), ("new", 3)].map(|(key, value)| (key.into(), json!(value))),
         );
         assert_eq!(
-            json!(section.entries_for_change(&changed, 50)),
+            json!(section.begin_change(50).into_entries(&changed)),
             json!([
-                entry("deleted", None, 50),
                 entry("ahead", Some(2), 71),
+                entry("deleted", None, 50),
                 entry("new", Some(3), 50)
+            ])
+        );
+    }
+
+    #[test]
+    fn a_rewrite_repeats_a_value_or_deletes_an_unknown_key() {
+        let section = section([entry("same", Some(1), 5), entry("ahead", Some(1), 70)]);
+        let mut rewrites = section.begin_change(50);
+        rewrites.insert("ahead".into());
+        rewrites.insert("unknown".into());
+        assert_eq!(rewrites.written_ms("same"), 5);
+        assert_eq!(rewrites.insert_after("same".into(), 80), 81);
+        assert_eq!(rewrites.written_ms("same"), 81);
+        assert_eq!(
+            json!(rewrites.into_entries(&section.values)),
+            json!([
+                entry("ahead", Some(1), 71),
+                entry("same", Some(1), 81),
+                entry("unknown", None, 50)
             ])
         );
     }

@@ -1,5 +1,7 @@
+mod access;
 mod profiles;
 mod replication;
+mod restored_webhooks;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,6 +22,7 @@ use crate::{
     FileKey,
     accounts::{Account, Accounts, ApiToken},
     audit::{Trail, TrailWriter},
+    clock::now_ms,
     json_file,
     mappings::Mappings,
     notices::watching::WatchLists,
@@ -38,12 +41,12 @@ impl Node {
     fn new(id: u64, local_accounts: &[Account]) -> Node {
         let directory = tempfile::tempdir().unwrap();
         Accounts::create(&directory.path().join("users.json"), local_accounts.into()).unwrap();
-        Node::open(id, directory)
+        Node::open(id, directory, now_ms)
     }
 
-    fn open(id: u64, directory: TempDir) -> Node {
+    fn open(id: u64, directory: TempDir, clock: fn() -> u64) -> Node {
         let path = directory.path();
-        let store = MemberStore::open(path, None).unwrap();
+        let store = MemberStore::open_with_clock(path, None, clock).unwrap();
         let accounts =
             Accounts::open(&path.join("users.json"), store.clone(), Default::default()).unwrap();
         let (trail, trail_writer) = Trail::open(&path.join("audit"), false).unwrap();
@@ -63,12 +66,16 @@ impl Node {
     }
 
     fn restore(id: u64, backup: &Backup) -> Node {
+        Node::restore_with_clock(id, backup, now_ms)
+    }
+
+    fn restore_with_clock(id: u64, backup: &Backup, clock: fn() -> u64) -> Node {
         let directory = tempfile::tempdir().unwrap();
         fs::create_dir(directory.path().join("member")).unwrap();
         for (file, text) in backup {
             json_file::replace(&directory.path().join(file), text).unwrap();
         }
-        Node::open(id, directory)
+        Node::open(id, directory, clock)
     }
 
     fn accepts(&self, token: &str) -> bool {
@@ -91,7 +98,8 @@ impl Node {
     }
 
     async fn add_token(&self, account: &str, name: &str) -> Option<String> {
-        let added = self.accounts.add_token(account, name, [Role::Officer].into(), false, None);
+        let added =
+            self.accounts.add_token(account, name, [Role::Officer].into(), false, None, None);
         added.await.ok().map(|(token, _)| token)
     }
 }

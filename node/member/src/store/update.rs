@@ -6,7 +6,8 @@
 //! send all their entries again, from number 0. The protocol therefore tolerates lost, repeated and
 //! reordered updates, and a node restored from any backup.
 
-use crate::webhooks;
+use std::collections::BTreeSet;
+
 use precinto_protocol::{
     aeo::DAY_MS,
     identity::{NodeId, Role},
@@ -25,6 +26,7 @@ use crate::{
     accounts,
     audit::{Act, Kind},
     clock::now_ms,
+    webhooks,
 };
 
 /// Maximum number of changes in one line of the audit trail, whose lines have a limited length.
@@ -45,6 +47,10 @@ struct Update {
     /// The sender has the receiver's entries up to this sequence number.
     received: u64,
     page: Page,
+    /// The sender's [unconfirmed webhooks](crate::webhooks::RestoredWebhooks). Release 0.6 has
+    /// none.
+    #[serde(default)]
+    restored_webhooks: BTreeSet<String>,
 }
 
 type UpdateError = Box<dyn std::error::Error + Send + Sync>;
@@ -60,6 +66,9 @@ impl Siblings {
             receiver_run: link.run,
             received: link.received,
             page: self.store.page(link.confirmed),
+            // Read this list last, so that it covers all entries that the update carries or
+            // confirms.
+            restored_webhooks: self.store.restored_webhooks().ids(),
         };
         Some(serde_json::to_vec(&update).expect("an update serializes to JSON"))
     }
@@ -74,6 +83,16 @@ impl Siblings {
         }
         let update: Update = serde_json::from_slice(update)?;
         let Page { after, until, is_last, sections } = update.page;
+        let known_webhooks = self.store.read(webhooks::SECTION);
+        let unknown =
+            update.restored_webhooks.iter().filter(|id| !known_webhooks.contains_key(*id));
+        let arriving = sections.get(webhooks::SECTION).map_or(&[][..], Vec::as_slice);
+        let is_arriving = |id: &&String| {
+            arriving.iter().any(|entry| entry.content.as_ref().is_some_and(|(key, _)| key == *id))
+        };
+        self.store
+            .restored_webhooks()
+            .change(|ids| ids.extend(unknown.filter(is_arriving).cloned()))?;
         for (name, mut entries) in sections {
             let _guard = self.receive_lock.lock();
             let section = self.store.section(&name);
@@ -115,6 +134,10 @@ impl Siblings {
             }
             link.failed = None;
         });
+        if are_in_sync {
+            let is_unconfirmed = |id: &String| update.restored_webhooks.contains(id);
+            self.store.restored_webhooks().change(|ids| ids.retain(is_unconfirmed))?;
+        }
         Ok(are_in_sync)
     }
 

@@ -7,6 +7,7 @@
 //! | `<id>/owner` | The node that normally delivers, unless that is the creator |
 //! | `<id>/acknowledged/<epoch>` | Present if an admin has requested the epoch's events again |
 //! | `<id>/progress/<node>` | The progress of one node's deliveries |
+//! | `request/<digest>` | A [request](requests) that has added a webhook or rotated a secret |
 //!
 //! A webhook exists only while the key `<id>` does. Deliveries and rotations never write that key,
 //! so they cannot bring back a webhook that another node has removed.
@@ -23,7 +24,7 @@ use serde_json::{Value, json};
 use super::webhook::{Pass, PreviousSecret, Webhook, cursor_text};
 use crate::{
     clock::now_ms,
-    store::{MemberStore, StoreError, Values, decode, with_prefix},
+    store::{KeyedRequest, MemberStore, StoreError, Values, decode, requests, with_prefix},
 };
 
 /// The section of the member store.
@@ -53,6 +54,26 @@ struct NodeProgress {
     doubtful_from: Option<Cursor>,
 }
 
+/// The reason why a webhook was not added or changed.
+#[derive(Debug, thiserror::Error)]
+pub enum ChangeError {
+    /// The member has the maximum number of webhooks.
+    #[error("this member already has the maximum of {0} webhooks")]
+    TooMany(usize),
+    /// No webhook has this id.
+    #[error("no webhook has the id {0:?}")]
+    Unknown(String),
+    /// An earlier request with the same idempotency key has added the webhook, which is removed.
+    #[error("the first request with this key has added the webhook {0}, which is now removed")]
+    Removed(String),
+    /// The idempotency key belongs to another request.
+    #[error("the idempotency key belongs to another request")]
+    KeyReused,
+    /// The store cannot be written.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+}
+
 /// One node's access to the member's webhooks.
 #[derive(Clone)]
 pub struct Store {
@@ -76,14 +97,25 @@ impl Store {
         self.read(&self.member_store.read(SECTION), id)
     }
 
-    /// Adds a webhook. Returns `false` if there are already `max` webhooks.
-    pub fn add(&self, webhook: &Webhook, max: usize) -> Result<bool, StoreError> {
+    /// Adds a webhook, unless the member already has `max` webhooks. If an earlier attempt of
+    /// `request` has added a webhook with this id, returns that webhook instead.
+    pub fn add(
+        &self,
+        webhook: &Webhook,
+        max: usize,
+        request: Option<KeyedRequest>,
+    ) -> Result<Option<Webhook>, ChangeError> {
         self.member_store.change(SECTION, |values| {
-            let has_capacity = ids(values).count() < max;
-            if has_capacity {
-                values.extend(to_entries(webhook));
+            let is_repetition = first_attempt_ms(request, values)?.is_some();
+            match self.read(values, &webhook.id) {
+                Some(earlier) => Ok(Some(earlier)),
+                None if is_repetition => Err(ChangeError::Removed(webhook.id.clone())),
+                None if ids(values).count() >= max => Err(ChangeError::TooMany(max)),
+                None => {
+                    values.extend(to_entries(webhook));
+                    Ok(None)
+                }
             }
-            Ok(has_capacity)
         })
     }
 
@@ -91,29 +123,36 @@ impl Store {
     pub fn remove(&self, id: &str) -> Result<bool, StoreError> {
         self.member_store.change(SECTION, |values| {
             let exists = ids(values).any(|it| it == id);
-            values.retain(|key, _| key.split('/').next() != Some(id));
+            values.retain(|key, _| {
+                key.starts_with(requests::PREFIX) || key.split('/').next() != Some(id)
+            });
             Ok(exists)
         })
     }
 
-    /// Replaces a webhook's secret. The old secret also signs until `until_ms`. Returns `false` if
-    /// no webhook has this id.
+    /// Replaces a webhook's secret, unless an earlier attempt of `request` has done so. The old
+    /// secret also signs for `overlap_ms`. Returns the present secret, and the end of the overlap.
     pub fn rotate_secret(
         &self,
         id: &str,
         new_secret: &str,
-        until_ms: u64,
-    ) -> Result<bool, StoreError> {
+        overlap_ms: u64,
+        request: Option<KeyedRequest>,
+    ) -> Result<(String, u64), ChangeError> {
         self.member_store.change(SECTION, |values| {
-            let Some(Webhook { secret, .. }) = self.read(values, id) else {
-                return Ok(false);
-            };
-            let previous = (until_ms > now_ms()).then_some(PreviousSecret { secret, until_ms });
+            let first_ms = first_attempt_ms(request, values)?;
+            let Webhook { secret, previous, .. } =
+                self.read(values, id).ok_or_else(|| ChangeError::Unknown(id.into()))?;
+            if let Some(first_ms) = first_ms {
+                return Ok((secret, previous.map_or(first_ms, |it| it.until_ms)));
+            }
+            let until_ms = now_ms() + overlap_ms;
+            let previous = (overlap_ms > 0).then_some(PreviousSecret { secret, until_ms });
             values.insert(
                 format!("{id}/secrets"),
                 json!(Secrets { secret: new_secret.into(), previous }),
             );
-            Ok(true)
+            Ok((new_secret.into(), until_ms))
         })
     }
 
@@ -158,7 +197,7 @@ impl Store {
         let gone_ms = by_node.values().find_map(|progress| progress.gone_ms);
         let mut webhook = Webhook { secret, previous, gone_ms, owner, ..created };
         let has_ledger_events = webhook.has_ledger_events();
-        let written_ms = self.member_store.write_times(SECTION);
+        let (_, written_ms) = self.member_store.read_with_times(SECTION);
         let position = |(node, progress): (&String, &NodeProgress)| {
             let &NodeProgress { cursor, epoch, is_repetition, doubtful_from, .. } = progress;
             let at_writing = || self.epochs.at_time(written_ms(&format!("{prefix}{node}")));
@@ -202,6 +241,14 @@ impl Store {
 
 fn ids(values: &Values) -> impl Iterator<Item = &String> {
     values.keys().filter(|key| !key.contains('/'))
+}
+
+/// Records a request, and returns the time of its first attempt if it is a repetition.
+fn first_attempt_ms(
+    request: Option<KeyedRequest>,
+    values: &mut Values,
+) -> Result<Option<u64>, ChangeError> {
+    request.map_or(Ok(None), |it| it.record(values)).map_err(|_| ChangeError::KeyReused)
 }
 
 fn progress_entry(webhook: &Webhook, node: NodeId) -> (String, Value) {
@@ -263,9 +310,27 @@ pub fn transfer_webhooks(
     })
 }
 
+/// Makes the webhooks with private data wait for their [confirmation](super::RestoredWebhooks), in
+/// a store that is being restored from a backup. Returns all webhooks that are not disabled.
+///
+/// # Errors
+/// If the list of those webhooks cannot be written.
+pub fn hold_private_webhooks(
+    store: &MemberStore,
+    node: NodeId,
+) -> Result<Vec<Webhook>, StoreError> {
+    let mut webhooks = Store { member_store: store.clone(), node, epochs: Epochs::default() }.all();
+    webhooks.retain(|it| it.gone_ms.is_none());
+    let private = webhooks.iter().filter(|it| !it.has_ledger_events());
+    store.restored_webhooks().change(|ids| ids.extend(private.map(|it| it.id.clone())))?;
+    Ok(webhooks)
+}
+
 /// Describes, for the audit trail, the changes of webhooks that a sibling sent. URLs and secrets
 /// are omitted.
 pub(crate) fn describe_changes(changes: &[(&str, Option<&Value>)]) -> Vec<Value> {
-    let decisions = changes.iter().filter(|(key, _)| !key.contains("/progress/"));
+    let decisions = changes
+        .iter()
+        .filter(|(key, _)| !key.contains("/progress/") && !key.starts_with(requests::PREFIX));
     decisions.map(|(key, value)| json!({ "webhook": key, "removed": value.is_none() })).collect()
 }

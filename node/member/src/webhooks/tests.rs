@@ -56,7 +56,7 @@ fn progress(store: &Store, id: &str) -> (u64, Option<u64>) {
 #[test]
 fn webhooks_are_added_up_to_the_limit_and_read_back_unchanged() {
     let (_directory, [store, ..]) = nodes();
-    let added = ["b", "a", "c"].map(|id| store.add(&webhook(id), 2).unwrap());
+    let added = ["b", "a", "c"].map(|id| store.add(&webhook(id), 2, None).is_ok());
     assert_eq!(added, [true, true, false]);
     assert_eq!(json!(store.all()), json!([webhook("a"), webhook("b")]));
     assert_eq!(store.get("a").unwrap().owner, 1);
@@ -67,13 +67,13 @@ fn webhooks_are_added_up_to_the_limit_and_read_back_unchanged() {
 #[test]
 fn a_removed_webhook_leaves_no_key_and_does_not_return() {
     let (_directory, [store, ..]) = nodes();
-    assert!(store.add(&webhook("ab"), 2).unwrap());
+    store.add(&webhook("ab"), 2, None).unwrap();
     let before = store.member_store.read(SECTION);
-    assert!(store.add(&webhook("a"), 2).unwrap());
+    store.add(&webhook("a"), 2, None).unwrap();
     assert!(store.remove("a").unwrap());
     assert!(!store.remove("a").unwrap());
     save(&store, "a", 5, None);
-    assert!(!store.rotate_secret("a", SECRET, u64::MAX).unwrap());
+    assert!(store.rotate_secret("a", SECRET, 1, None).is_err());
     assert_eq!(store.member_store.read(SECTION), before);
     assert!(store.secrets("a").is_empty());
 }
@@ -81,10 +81,11 @@ fn a_removed_webhook_leaves_no_key_and_does_not_return() {
 #[test]
 fn a_replaced_secret_also_signs_until_it_expires() {
     let (_directory, [store, ..]) = nodes();
-    store.add(&webhook("a"), 1).unwrap();
+    store.add(&webhook("a"), 1, None).unwrap();
     let second = signature::new_secret();
-    let until_ms = now_ms() + 3_600_000;
-    assert!(store.rotate_secret("a", &second, until_ms).unwrap());
+    let earliest_ms = now_ms() + 3_600_000;
+    let (_, until_ms) = store.rotate_secret("a", &second, 3_600_000, None).unwrap();
+    assert!((earliest_ms..=now_ms() + 3_600_000).contains(&until_ms));
     assert_eq!(store.secrets("a"), [&second, SECRET]);
     let rotated = store.get("a").unwrap();
     assert_eq!(
@@ -93,7 +94,7 @@ fn a_replaced_secret_also_signs_until_it_expires() {
     );
 
     let third = signature::new_secret();
-    assert!(store.rotate_secret("a", &third, now_ms()).unwrap());
+    store.rotate_secret("a", &third, 0, None).unwrap();
     assert_eq!(store.secrets("a"), [third]);
     assert!(store.get("a").unwrap().previous.is_none(), "an expired secret is not stored");
 }
@@ -101,7 +102,7 @@ fn a_replaced_secret_also_signs_until_it_expires() {
 #[test]
 fn ledger_events_continue_from_the_furthest_node() {
     let (_directory, [one, two, _]) = nodes();
-    one.add(&webhook("a"), 1).unwrap();
+    one.add(&webhook("a"), 1, None).unwrap();
     save(&one, "a", 3, Some(6));
     save(&two, "a", 6, None);
     assert_eq!([progress(&one, "a"), progress(&two, "a")], [(6, Some(6)), (6, None)]);
@@ -120,7 +121,7 @@ fn a_recovery_rewinds_to_the_cut_and_is_doubtful_if_the_receiver_may_have_passed
         (5, true, (5, Some(9))),
     ] {
         let (_directory, [old, new, _]) = nodes();
-        old.add(&webhook("a"), 1).unwrap();
+        old.add(&webhook("a"), 1, None).unwrap();
         save(&old, "a", height, Some(30));
         let webhook = recovered(&new, 1, has_lost_own_node).get("a").unwrap();
         assert_eq!(
@@ -134,7 +135,7 @@ fn a_recovery_rewinds_to_the_cut_and_is_doubtful_if_the_receiver_may_have_passed
 #[test]
 fn an_acknowledgement_repeats_the_new_epoch_once_at_every_node() {
     let (_directory, [old, new, sibling]) = nodes();
-    old.add(&webhook("a"), 1).unwrap();
+    old.add(&webhook("a"), 1, None).unwrap();
     save(&old, "a", 28, None);
     let [new, sibling] = [new, sibling].map(|it| recovered(&it, 1, true));
     let deliver_until = |height| {
@@ -156,7 +157,7 @@ fn an_acknowledgement_repeats_the_new_epoch_once_at_every_node() {
 #[test]
 fn progress_without_an_epoch_belongs_to_the_epoch_of_its_write() {
     let (_directory, [store, ..]) = nodes();
-    store.add(&webhook("a"), 1).unwrap();
+    store.add(&webhook("a"), 1, None).unwrap();
     let released = |values: &mut crate::store::Values| {
         values.insert("a/progress/1".into(), json!({ "cursor": "28-0" }));
         Ok::<_, crate::store::StoreError>(())
@@ -172,7 +173,7 @@ fn arrivals_and_the_feed_continue_only_from_the_owner() {
     let feed = Some(FeedOptions { purpose: None, concerns: Vec::new() });
     for added in [Webhook { received: true, ..webhook("a") }, Webhook { feed, ..webhook("a") }] {
         let (_directory, [one, two, _]) = nodes();
-        one.add(&added, 1).unwrap();
+        one.add(&added, 1, None).unwrap();
         save(&one, "a", 3, None);
         save(&two, "a", 8, Some(9));
         assert_eq!(progress(&two, "a"), (3, None));
@@ -182,8 +183,8 @@ fn arrivals_and_the_feed_continue_only_from_the_owner() {
 #[test]
 fn a_restored_node_takes_over_the_webhooks_of_the_old_node_only() {
     let (_directory, [old, other, new]) = nodes();
-    old.add(&Webhook { received: true, ..webhook("a") }, 2).unwrap();
-    other.add(&Webhook { creator: 2, ..webhook("b") }, 2).unwrap();
+    old.add(&Webhook { received: true, ..webhook("a") }, 2, None).unwrap();
+    other.add(&Webhook { creator: 2, ..webhook("b") }, 2, None).unwrap();
     save(&old, "a", 4, Some(5));
     transfer_webhooks(&new.member_store, 1, 3).unwrap();
     assert_eq!(Vec::from_iter(new.all().iter().map(|it| (it.creator, it.owner))), [(1, 3), (2, 2)]);

@@ -97,6 +97,14 @@ impl Webhook {
         !self.received && self.feed.is_none()
     }
 
+    /// Names the webhook in a message. Shows only the URL's origin: every account can read the
+    /// problems, and the rest of the URL might contain a secret.
+    pub fn title(&self) -> String {
+        // A stored URL is normalized and has no credentials, so its third slash begins the path.
+        let origin = Vec::from_iter(self.url.split('/').take(3)).join("/");
+        format!("webhook {} to {origin}", self.id)
+    }
+
     /// Returns the value by which the progress of two nodes is compared.
     pub fn progress(&self) -> (u32, bool, Cursor) {
         (self.pass.epoch, self.pass.is_repetition, self.cursor)

@@ -91,6 +91,12 @@ pub enum PeerRequest {
     /// chunk, the reply is a [`precinto_exchange::ChunkReply`], or null.
     #[n(15)]
     Copies(#[n(0)] CopiesRequest),
+    /// Requests partners' access reports from another node of the same member, by the transactions
+    /// that notarized them. The reply is an array in request order, with a
+    /// [`precinto_protocol::agreements::ToldList`] or null for each, and may omit reports at the
+    /// end.
+    #[n(16)]
+    ReceivedReports(#[n(0)] Vec<TransactionId>),
 }
 
 /// Transactions to be endorsed.

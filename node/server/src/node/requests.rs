@@ -106,6 +106,11 @@ pub(super) async fn serve_requests(
                     let _ = request.responder.respond(cbor::encode(&report));
                 }
             }
+            Ok(PeerRequest::ReceivedReports(transactions)) => {
+                if let Ok(reports) = exchange.supply_reports(request.from, &transactions) {
+                    let _ = request.responder.respond(cbor::encode(&reports));
+                }
+            }
             Ok(PeerRequest::Receipt(id)) => {
                 let _ = request.responder.respond(cbor::encode(&tlog.receipt_for_peer(id)));
             }

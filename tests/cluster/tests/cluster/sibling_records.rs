@@ -217,3 +217,89 @@ async fn a_late_node_reports_missing_records_and_gets_them_from_its_sibling() {
     let notes = String::from_utf8_lossy(&output.stderr);
     assert!(notes.contains("password and tokens stop working"), "{notes}");
 }
+
+/// Returns a node's response about the holders of an own record, and the reads at Peru.
+async fn reads_at_peru(network: &Network, node: u64, id: &str) -> (Value, Value) {
+    let response = get(network, node, &format!("records/{TYPE}/{id}/holders")).await;
+    let peru = response["holders"].as_array().into_iter().flatten().find(|it| it["node"] == PERU);
+    let reads = peru.map(|it| it["readers"].clone()).unwrap_or_default();
+    (response, reads)
+}
+
+#[tokio::test]
+async fn a_late_node_waits_for_decisions_and_gets_earlier_access_reports() {
+    let mut network = make_network().await;
+    let early_nodes = [FIRST, BRAZIL, PERU];
+    early_nodes.iter().for_each(|it| network.boot(*it));
+    network.ready(&early_nodes).await;
+    let share = Share { record_type: TYPE.into(), ..Share::default() };
+    let terms = SharingTerms { purposes: vec!["joint-operation".into()], ..terms(share) };
+    agree(&network, [PERU, FIRST], "alerts", terms).await;
+    let own = filed(&network, FIRST, &seizure("OWN", 0, "150000025")).await;
+    arrived(&network.client(PERU), "OWN").await;
+    let has_reads =
+        async || Some(reads_at_peru(&network, FIRST, &own).await.1).filter(|it| it[0].is_object());
+    let reads = in_time("the partner's read", &network.client(BRAZIL), has_reads).await;
+    let trail = call(&network, (FIRST, "auditor"), "audit/reads", Value::Null).await;
+    assert_eq!(
+        json!([trail["node"], trail["other_nodes"]]),
+        json!([1, [{ "node": 4, "retired": false }]])
+    );
+
+    // Only the first node and Peru have that report.
+    network.kill(FIRST);
+    network.kill(PERU);
+    network.boot(LATE);
+    network.ready(&[BRAZIL, LATE]).await;
+    let (response, _) = reads_at_peru(&network, LATE, &own).await;
+    assert!(response["reports_since_ms"].as_u64() >= reads[0]["until_ms"].as_u64(), "{response}");
+    network.boot(FIRST);
+    eventually("the reports from the sibling", PATIENCE, async || {
+        (reads_at_peru(&network, LATE, &own).await.1 == reads).then_some(())
+    })
+    .await;
+
+    // The late node has the seizure, but misses the watch list's entry that selects it.
+    network.boot(PERU);
+    network.ready(&[FIRST, PERU]).await;
+    run(&network, &words("--at 1 --account admin user share officer"));
+    let token = fs::read_to_string(network.node(FIRST).directory().join("tokens/officer")).unwrap();
+    fs::write(network.node(LATE).directory().join("tokens/officer"), token).unwrap();
+    let seized = filed(&network, PERU, &seizure("WATCHED", 0, FIRM)).await;
+    for node in [FIRST, LATE] {
+        arrived(&network.client(node), "WATCHED").await;
+    }
+    eventually("all reports", PATIENCE, async || {
+        reads_at_peru(&network, LATE, &own).await.0["reports_since_ms"].is_null().then_some(())
+    })
+    .await;
+    network.kill(LATE);
+    let firms = json!({ "add_firms": [{ "scheme": "duns", "identifier": FIRM }] });
+    call(&network, (FIRST, "officer"), "aeo/watch", firms).await;
+    let mut mirror = Mirror::default();
+    let finding = format!("finding/pe-sunat/{seized}");
+    let is_listed = async || {
+        mirror.read_page(&network, FIRST).await;
+        mirror.keys.contains(&finding).then_some(())
+    };
+    eventually("the finding", PATIENCE, is_listed).await;
+    network.kill(FIRST);
+    network.boot(LATE);
+    network.ready(&[LATE]).await;
+    eventually("the problem of the waiting feed", PATIENCE, async || {
+        mirror.read_page(&network, LATE).await?;
+        let problems = call(&network, (LATE, "admin"), "problems", Value::Null).await;
+        problems.to_string().contains("waits for the decisions of node 1").then_some(())
+    })
+    .await;
+    assert!(mirror.keys.contains(&finding));
+    let output = run(&network, &words("--at 4 lookout list"));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("[decisions-missing]"));
+    network.boot(FIRST);
+    eventually("the end of the feed", PATIENCE, async || {
+        let page = mirror.read_page(&network, LATE).await?;
+        assert!(mirror.keys.contains(&finding), "{page}");
+        (page["more"] == false).then_some(())
+    })
+    .await;
+}

@@ -29,7 +29,10 @@ use crate::{
         screening::{operator_answers, screening_answer},
     },
     error::ApiError,
-    http::extract::{ApiJson, ApiQuery},
+    http::{
+        extract::{ApiJson, ApiQuery},
+        incomplete::note_findings,
+    },
     routes::{
         common::declarations::{Declarations, ScoreForm, refusal},
         records::check_reader,
@@ -297,7 +300,7 @@ pub(crate) async fn score(
     if !listed.is_empty() {
         record_shown_findings(&state.member, &caller, listed).await?;
     }
-    answer.finding_gaps = screened.gaps;
+    answer.finding_gaps = note_findings(screened.gaps);
     let mut operators = operators.into_iter();
     for (score, screened) in answer.scores.iter_mut().zip(screened.results) {
         let operators = operators.next().flatten();

@@ -19,7 +19,10 @@ use super::{
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
-    http::extract::{ApiJson, ApiPath, ApiQuery},
+    http::{
+        extract::{ApiJson, ApiPath, ApiQuery},
+        incomplete::{Omission, note},
+    },
     idempotency::change_records,
     model::WaitParams,
     routes::{common::fields::read_limit, transactions::check_count},
@@ -138,6 +141,7 @@ pub(crate) async fn pending(
     audit.record(json!({ "type": record_type.name(), "pending": true }), None, pending.len())?;
     let pending = pending.into_iter().map(WaitingProposal::from).collect();
     let counts = state.siblings.proposal_counts(record_type.name());
+    note(Omission::Records, !counts.is_empty());
     let other_nodes = counts
         .into_iter()
         .map(|(node, count)| ProposalsAtNode {

@@ -20,7 +20,10 @@ use super::{
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
-    http::extract::{ApiJson, ApiQuery},
+    http::{
+        extract::{ApiJson, ApiQuery},
+        incomplete::{Omission, note},
+    },
     routes::{exchange::holder_answer, mappings, register::firms},
     state::AppState,
 };
@@ -41,7 +44,14 @@ fn mention_answer(
         serde_json::from_str(&mention.document).map_err(parse_error)?,
     );
     let MentioningDocument {
-        record, newest, notarized, document, matching_fields, holders, ..
+        record,
+        newest,
+        notarized,
+        document,
+        matching_fields,
+        holders,
+        reports_since_ms,
+        ..
     } = mention;
     Ok(MentionAnswer {
         record: RawValue::from_string(document).map_err(parse_error)?,
@@ -57,6 +67,7 @@ fn mention_answer(
         places: matching_fields,
         sharing: notarized.and_then(|(_, _, sharing)| sharing),
         holders: holders.into_iter().map(|(holder, _)| holder_answer(holder)).collect(),
+        reports_since_ms,
     })
 }
 
@@ -133,6 +144,11 @@ pub(crate) async fn find(
         _ => Vec::new(),
     };
     let page = state.records.mentions(query, cursor).await?;
+    note(
+        Omission::Records,
+        page.is_recovering || page.damaged_count > 0 || !nodes_with_drafts.is_empty(),
+    );
+    note(Omission::Reports, page.documents.iter().any(|it| it.reports_since_ms.is_some()));
     let owners = params.include_owners.iter().flat_map(|it| it.split(',')).map(str::trim);
     let member = state.node.member();
     let scope = Scope {

@@ -63,6 +63,10 @@ impl Scope<'_> {
         let mut rows: Vec<_> = items.into_iter().map(|it| row(&version_cells, it)).collect();
         // Deliveries and reads belong to the whole record, so the version's cells stay empty.
         rows.extend(holders.iter().flat_map(delivery_items).map(|it| row(&Default::default(), it)));
+        rows.extend(mention.reports_since_ms.map(|since_ms| {
+            let text = format!("{}; earlier reads may be missing", format_time(since_ms));
+            row(&Default::default(), ("all reads are listed since".into(), text))
+        }));
         AnswerPart { rows, left_out, onward }
     }
 }

@@ -50,6 +50,7 @@ use crate::{
     error::ApiError,
     http::{
         extract::ApiQuery,
+        incomplete::note_findings,
         limits::{DEFAULT_PAGE, MAX_BATCH},
     },
     model::AsOf,
@@ -357,7 +358,7 @@ pub(crate) async fn list(
         total_own_findings,
         findings,
         total_findings,
-        finding_gaps,
+        finding_gaps: note_findings(finding_gaps),
         indexing,
         loading: state.loading_progress(indexing),
         changes_ms: next_status_change_ms,

@@ -37,7 +37,10 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     answers::rows::{RowBuilder, audit_summary, authorizations_in_result, public_identifier},
     error::ApiError,
-    http::extract::{ApiJson, ApiQuery},
+    http::{
+        extract::{ApiJson, ApiQuery},
+        incomplete::note_findings,
+    },
     proofs::{self, ProofParam},
     routes::{
         common::{fields, times},
@@ -244,7 +247,7 @@ pub(crate) async fn check(
     };
     let rows = texts.into_iter().zip(results).zip(confirmed_spellings).map(row).collect();
     let role = inquiry.role.map(|it| it.name().to_owned());
-    let finding_gaps = screened.gaps;
+    let finding_gaps = note_findings(screened.gaps);
     let answer =
         CheckAnswer { rows, eligible, role, names: has_name_index, unnamed, finding_gaps, as_of };
     // Serializing a long list makes many small writes, which are faster into a `Vec` than into the

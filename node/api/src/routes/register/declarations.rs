@@ -28,7 +28,10 @@ use crate::{
         screening::{operator_answers, screening_answer},
     },
     error::ApiError,
-    http::extract::{ApiJson, ApiQuery},
+    http::{
+        extract::{ApiJson, ApiQuery},
+        incomplete::note_findings,
+    },
     model::AsOf,
     routes::{
         common::declarations::{Declarations, ScoreForm, refusal},
@@ -192,7 +195,7 @@ pub(crate) async fn check(
     Ok(Json(DeclarationsEligibility {
         declarations,
         refused,
-        finding_gaps: screened.gaps,
+        finding_gaps: note_findings(screened.gaps),
         as_of: AsOf::new(&*state.node, height, time_ms),
     }))
 }

@@ -20,7 +20,7 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     answers::results::finding_answer,
     error::ApiError,
-    http::extract::ApiQuery,
+    http::{extract::ApiQuery, incomplete::note_findings},
     routes::{
         common::fields::{self, FieldError},
         records::check_reader,
@@ -102,6 +102,6 @@ pub(crate) async fn list(
         findings: findings.into_iter().map(answer).collect(),
         total,
         lookouts: lookouts.into_iter().map(|it| it.lookout).collect(),
-        finding_gaps: gaps,
+        finding_gaps: note_findings(gaps),
     }))
 }

@@ -106,7 +106,9 @@ pub(crate) async fn confirm(
             Ok(decision)
         })
     };
-    reader.with_checker(confirm).map(Json)
+    let decision = reader.with_checker(confirm)?;
+    state.member.spellings.repeat(&decision)?;
+    Ok(Json(decision))
 }
 
 /// Deletes a confirmed spelling.

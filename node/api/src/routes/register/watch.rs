@@ -85,9 +85,11 @@ pub(crate) async fn change(
     for firm in &form.remove_firms {
         removed_tags.push(read_firm(&state, firm)?.0);
     }
+    let mut decided_tags = [&added_tags[..], &removed_tags].concat();
     let mut firms = Vec::new();
     for firm in &form.add_firms {
         let (tag, identifier) = read_firm(&state, firm)?;
+        decided_tags.push(tag);
         firms.push((
             tag.to_hex(),
             hex::encode(state.records.encrypt_note(note_id(&tag), identifier).await?),
@@ -101,7 +103,7 @@ pub(crate) async fn change(
         ));
     }
     drop(register);
-    let watch = state.member.watch_lists.change(caller.name(), |watch| {
+    let watch = state.member.watch_lists.change_operators(caller.name(), &decided_tags, |watch| {
         for tag in removed_tags {
             watch.operators.remove(&tag.to_hex());
             watch.firms.remove(&tag.to_hex());

@@ -59,7 +59,7 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
     let Filter { of: account, from_ms, to_ms } = filter;
     let mut filter = AuditFilter { account, from_ms, to_ms, after: None, limit: Some(PAGE_SIZE) };
     let mut entries = Received::empty_list();
-    let (head_seq, head_hash) = loop {
+    let (node, head_seq, head_hash) = loop {
         let page = client.audit(kind, &filter).keep_json().await?;
         let extra_fields: additions::AuditPage<Gap> = page.decode()?;
         if let Some(first_seq) =
@@ -73,11 +73,17 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
             for gap in &extra_fields.gaps {
                 output::notice(format_args!("warning: {}", describe_gap(gap)));
             }
+            for other in &extra_fields.other_nodes {
+                output::notice(format_args!(
+                    "warning: {} [trail-elsewhere]",
+                    describe_unsearched(other)
+                ));
+            }
         }
         let page = entries.append_page(page, "entries", |it| &mut it.entries);
         match page.next {
             Some(next) => filter.after = Some(next),
-            None => break (page.head_seq, page.head_hash),
+            None => break (extra_fields.node, page.head_seq, page.head_hash),
         }
     };
     if json {
@@ -98,7 +104,8 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
         ]);
     }
     output::table(&table);
-    output::line(format_args!("The trail ends with line {head_seq}, hash {head_hash}"));
+    let of_node = node.map(|it| format!(" of node {it}")).unwrap_or_default();
+    output::line(format_args!("The trail{of_node} ends with line {head_seq}, hash {head_hash}"));
     Ok(())
 }
 
@@ -129,6 +136,17 @@ pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
         output::line(format_args!("GAP: {}", describe_gap(gap)));
     }
     Ok(())
+}
+
+fn describe_unsearched(
+    &additions::UnsearchedNode { node, retired }: &additions::UnsearchedNode,
+) -> String {
+    match retired {
+        true => format!(
+            "The trail of the retired node {node} was not searched, unless an operator has copied it to this node. Search that node's files."
+        ),
+        false => format!("The trail of node {node} was not searched. Repeat the search there."),
+    }
 }
 
 fn describe_gap(&Gap { old_node, node, from_ms, to_ms, seq }: &Gap) -> String {

@@ -328,6 +328,12 @@ pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
             args.to.display()
         ));
     }
+    created.warnings.push(format!(
+        "your member's other decisions are also as of {time}, unless another node of your member supplies the later ones. \
+         Erased grounds of withholdings are readable again: repeat each later `precinto aeo erase-grounds`. Erased accounts, \
+         ended lookouts, replaced secrets of webhooks, deleted spellings and mappings, removed entries of watch lists and \
+         dismissed notices come back too"
+    ));
     if created.backup_ms.is_some() {
         created.warnings.push(format!(
             "own records filed after {time} return from the member's other nodes, and from partners that hold them in full. \

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use precinto_wire::holders::{HolderAnswer, ReadsAnswer, ReplacedErasure, ToldAnswer};
+use precinto_wire::holders::{
+    HolderAnswer, HoldersAnswer, ReadsAnswer, ReplacedErasure, ToldAnswer,
+};
 
 use crate::output::{self, Table};
 
@@ -18,7 +20,7 @@ fn replaced_versions_status(holder: &HolderAnswer) -> Option<String> {
 }
 
 /// Prints the nodes that hold a record, and their reads of it.
-pub(super) fn print(holders: &[HolderAnswer]) {
+pub(super) fn print(HoldersAnswer { holders, reports_since_ms }: &HoldersAnswer) {
     let mut holder_table = Table::new([
         "MEMBER",
         "NODE",
@@ -77,8 +79,14 @@ pub(super) fn print(holders: &[HolderAnswer]) {
     for HolderAnswer { member, node, missing_reports, .. } in holders {
         let Some(count) = missing_reports else { continue };
         output::line(format_args!(
-            "The reads may be incomplete: this node lacks {} of node {node} of {member}. Another of your nodes may have more.",
+            "This node lacks {} of node {node} of {member}.",
             output::count_with_noun(*count as usize, "access report")
+        ));
+    }
+    if let Some(since_ms) = reports_since_ms {
+        output::line(format_args!(
+            "The reads may be incomplete: this node has all access reports only since {} UTC. It asks your other nodes and the partners for the earlier ones.",
+            output::time(*since_ms)
         ));
     }
     if !reader_table.is_empty() {

@@ -333,7 +333,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             if json {
                 output::json(&response)
             } else {
-                holders::print(&response.decode::<HoldersAnswer>()?.holders)
+                holders::print(&response.decode::<HoldersAnswer>()?)
             }
             Ok(())
         }

@@ -83,6 +83,8 @@ fn receive(local: &Account, shared_account: &Account) -> (TempDir, Accounts, Str
     let session = begin_session(&accounts, local.name());
     let change = |values: &mut Values| {
         shared::write(values, shared_account);
+        let key = Field::Roles.plain_key(&shared_account.pseudonym_seed.to_hex());
+        values.insert(key, Field::Roles.value_of(shared_account));
         Ok::<(), StoreError>(())
     };
     store.change(SECTION, change).unwrap();

@@ -70,7 +70,7 @@ async fn only_the_provider_manages_credentials_and_roles() {
     for result in [
         accounts.set_roles("ana", [Admin].into()).await,
         accounts.reset_password("ana", secret(PASSWORD)).await,
-        accounts.add_token("ana", "one", [Officer].into(), false, None).await.map(drop),
+        accounts.add_token("ana", "one", [Officer].into(), false, None, None).await.map(drop),
         accounts.export("ana").map(drop),
     ] {
         assert_matches!(result, Err(AccountError::NotLocal(name)) if name == "ana");

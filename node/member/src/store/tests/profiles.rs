@@ -117,6 +117,16 @@ fn differences_name_unreachable_and_outdated_siblings_and_unequal_settings() {
 }
 
 #[test]
+fn a_sibling_of_release_0_6_is_a_difference() {
+    let node = Node::new(0, &[]);
+    publish_as(&node, 1, &Profile::default());
+    let remove = |values: &mut Values| Ok::<_, StoreError>(values.remove("data-format/1"));
+    node.siblings.store.change("nodes", remove).unwrap();
+    let [difference] = &node.siblings.differences()[..] else { panic!("one difference") };
+    assert!(difference.starts_with("node 1 runs release 0.6, so the later of two"), "{difference}");
+}
+
+#[test]
 fn at_most_ten_unshared_accounts_are_named_and_only_if_the_node_has_siblings() {
     for (count, ending) in [(10, ""), (12, ", and 2 more")] {
         let accounts = Vec::from_iter(('a'..).take(count).map(|name| account(&name.to_string()).0));

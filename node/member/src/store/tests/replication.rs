@@ -8,10 +8,7 @@ use std::{
 use serde_json::Value;
 
 use super::{super::section::Entry, *};
-use crate::{
-    audit::{Act, Kind, Search},
-    clock::now_ms,
-};
+use crate::audit::{Act, Kind, Search};
 
 fn poll<T>(future: Pin<&mut impl Future<Output = T>>) -> Poll<T> {
     future.poll(&mut Context::from_waker(Waker::noop()))
@@ -141,6 +138,56 @@ fn only_a_node_that_is_up_to_date_acts_for_another() {
     silence(&node, 1, 30);
     node.siblings.set_nodes(&[0, 1].into(), [].into(), false);
     assert_eq!(node.siblings.acting_node(1), 1);
+}
+
+#[test]
+fn a_sibling_is_missed_until_its_first_update_and_after_this_node_was_away() {
+    let [one, other] = [0, 1].map(|id| Node::new(id, &[]));
+    assert_eq!(one.siblings.missed(), [1, 2]);
+    one.siblings.mark_outdated(2).unwrap();
+    let ago = |seconds| Some(tokio::time::Instant::now() - Duration::from_secs(seconds));
+    for (silent_s, unreported_s, is_ready, is_missed) in
+        [(60, 0, true, false), (60, 0, false, true), (60, 60, true, true), (0, 0, false, false)]
+    {
+        other.send_to(&one);
+        assert!(one.siblings.missed().is_empty());
+        one.siblings.state.send_modify(|state| {
+            state.links.get_mut(&1).unwrap().complete_at = ago(silent_s);
+            state.reported_at = ago(unreported_s);
+            state.absent_at = None;
+        });
+        one.siblings.set_nodes(&[1, 2].into(), [].into(), is_ready);
+        assert_eq!(one.siblings.missed() == [1], is_missed, "{silent_s} {unreported_s} {is_ready}");
+    }
+    one.siblings.set_nodes(&[3].into(), [1, 2].into(), true);
+    assert_eq!(one.siblings.missed(), [3]);
+}
+
+#[test]
+fn a_repeated_change_of_a_watch_list_replaces_an_unseen_one() {
+    let tag = Hash([7; 32]);
+    let set = |node: &Node, is_watched: bool| {
+        let change = |watch: &mut crate::notices::watching::Watch| {
+            watch.operators = BTreeSet::from_iter(is_watched.then(|| tag.to_hex()));
+            Ok::<_, StoreError>(())
+        };
+        WatchLists::new(node.siblings.store.clone())
+            .change_operators("ana", &[tag], change)
+            .unwrap();
+    };
+    for is_watched in [true, false] {
+        let empty = Node::new(0, &[]).backup();
+        let one = Node::restore_with_clock(0, &empty, || 10);
+        let other = Node::restore_with_clock(1, &empty, || 20);
+        set(&one, is_watched);
+        one.synchronize(&other);
+        set(&other, !is_watched);
+        let one = Node::restore_with_clock(0, &one.backup(), || 30);
+        set(&one, is_watched);
+        one.synchronize(&other);
+        let watch = WatchLists::new(other.siblings.store.clone()).read("ana");
+        assert_eq!(watch.tags().contains(&tag), is_watched);
+    }
 }
 
 #[test]

@@ -58,6 +58,7 @@ impl Shared {
             replaced_versions: Default::default(),
             undeclared: Default::default(),
             sweeps: Default::default(),
+            report_lock: Default::default(),
             rejected_chunk_count: 0.into(),
             started_ms: wall_clock_ms(),
             id_key_store: IdStore::open(&vault, &config.vault_key, self.node.id)?,
@@ -93,6 +94,7 @@ impl Shared {
         owner::spawn_task("erasure declarations", exchange.clone().declare_erasures());
         owner::spawn_task("expiry", exchange.clone().sweep_expired_records());
         owner::spawn_task("access reports", exchange.clone().exchange_access_reports());
+        owner::spawn_task("missing reports", exchange.clone().fetch_missing_reports());
         owner::spawn_task("inventory", exchange.clone().watch_vault());
         owner::spawn_task("indexing", exchange.clone().complete_index());
         owner::spawn_task(

@@ -5,11 +5,11 @@
 //! partner's records. It notarizes the root hash of all lists
 //! ([`precinto_protocol::agreements::reading`]). The partners' nodes see the root and request their
 //! lists. A node thus commits to its report before any request, and the records' owner notices a
-//! withheld report.
+//! withheld report. [`super::missing_reports`] fetches the reports that did not arrive in this way.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use precinto_exchange::{REPORT_RETENTION_MS, ReceivedReport, ReportProgress};
+use precinto_exchange::{REPORT_RETENTION_MS, ReceivedReport};
 use precinto_network::RequestLane;
 use precinto_ports::{AccessReport, NodeError};
 use precinto_protocol::{
@@ -18,53 +18,57 @@ use precinto_protocol::{
     identity::{MemberId, NodeId},
     transaction::TransactionId,
 };
-use tokio::time::interval;
+use tokio::time::{interval, sleep};
 
-use super::{Exchange, vault_error};
-use crate::node::{
-    health::clock::wall_clock_ms, messages::PeerRequest, owner, services::ledger_state::LedgerState,
+use super::{
+    AgreementView, Exchange,
+    report_log::{NotarizedReport, ReportLog},
+    vault_error,
 };
+use crate::node::{messages::PeerRequest, owner, services::ledger_state::LedgerState};
 
 /// Interval at which the node checks whether a reporting period has ended, and whether another node
 /// has notarized a new report.
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
-/// Timeout of a request for an access report.
-const REPORT_TIMEOUT: Duration = Duration::from_secs(20);
+/// Pause between the requests for a node's reports while more of them are waiting.
+const CATCH_UP_PAUSE: Duration = Duration::from_millis(50);
 
-/// An access report that a node has notarized but not yet delivered.
-struct PendingReport {
-    member: MemberId,
-    /// The notarized part: the reporting node, the end of the period and the root hash.
-    reading: Reading,
-    transaction: TransactionId,
-    progress: ReportProgress,
-}
+/// Timeout of a request for an access report.
+pub(super) const REPORT_TIMEOUT: Duration = Duration::from_secs(20);
 
 impl Exchange {
     /// Notarizes this node's access reports and collects those of partners, for the life of the
     /// node.
     pub(in crate::node) async fn exchange_access_reports(self: Arc<Self>) {
         let mut timer = interval(POLL_INTERVAL);
-        let started_ms = wall_clock_ms();
         // While a new node catches up, it must not mistake old reports for new ones.
         while !self.is_up_to_date().await {
             timer.tick().await;
         }
+        let mut has_advanced = false;
         loop {
-            timer.tick().await;
+            // A node that is behind requests the next reports without waiting for the timer.
+            let has_more = std::mem::take(&mut has_advanced);
+            let is_timed = tokio::select! {
+                biased;
+                _ = timer.tick() => true,
+                () = sleep(CATCH_UP_PAUSE), if has_more => false,
+            };
             if self.check_space().is_err() {
                 continue;
             }
             let this = self.clone();
             let pending = owner::blocking(move || {
-                this.notarize_report()?;
-                this.pending_reports(started_ms)
+                if is_timed {
+                    this.notarize_report()?;
+                }
+                this.pending_reports()
             });
             match pending.await {
                 Ok(pending) => {
                     for report in pending {
-                        self.request_report(report).await;
+                        has_advanced |= self.collect_report(report).await;
                     }
                 }
                 Err(error) => tracing::error!(%error, "failed to process access reports"),
@@ -123,94 +127,85 @@ impl Exchange {
         self.vault.report_for(until_ms, &member).map_err(vault_error)
     }
 
-    /// Returns the first notarized but undelivered report of each active partner node. When a
-    /// partner node is seen for the first time, its reports from before this node's start
-    /// (`started_ms`) are skipped.
-    fn pending_reports(&self, started_ms: u64) -> Result<Vec<PendingReport>, NodeError> {
-        let ledger = LedgerState::newest(&self.ledger)?;
-        let nodes = self.nodes.borrow().clone();
+    /// Returns the next notarized report of each active partner node.
+    fn pending_reports(&self) -> Result<Vec<NotarizedReport>, NodeError> {
+        let view = AgreementView::newest(&self.ledger, &self.member)?;
         let mut pending = Vec::new();
-        for node in nodes.iter().filter(|node| node.is_active() && node.member != self.member) {
-            let reporter = (&*node.member, node.id);
-            let Some(mut old_report_count) = ledger.report_count(reporter)? else { continue };
-            let Some(progress) = self.vault.report_progress(node.id).map_err(vault_error)? else {
-                // This node sees the partner node for the first time. Count the partner's reports
-                // from before `started_ms`, and record them as done, so that only the newer ones
-                // are requested.
-                while let Some(newest) = old_report_count.checked_sub(1)
-                    && ledger
-                        .notarized_report(reporter, newest)?
-                        .is_some_and(|(_, entry)| entry.time_ms >= started_ms)
-                {
-                    old_report_count = newest;
-                }
-                self.vault
-                    .set_report_progress(node.id, &ReportProgress::new(old_report_count))
-                    .map_err(vault_error)?;
-                continue;
-            };
-            if let Some((reading, entry)) =
-                ledger.notarized_report(reporter, progress.requested_periods)?
-            {
-                let transaction = TransactionId(entry.transaction);
-                pending.push(PendingReport {
-                    member: node.member.clone(),
-                    reading,
-                    transaction,
-                    progress,
-                });
-            }
+        for node in self.partner_nodes().iter().filter(|node| node.is_active()) {
+            let log = ReportLog::new(self, &view, (&node.member, node.id))?;
+            pending.extend(log.get(self.stored_progress(&log, node)?.requested_periods)?);
         }
         Ok(pending)
     }
 
-    /// Requests a notarized report from a node. If the node does not reply, a later round repeats
-    /// the request.
-    async fn request_report(self: &Arc<Self>, pending: PendingReport) {
-        let body = cbor::encode(&PeerRequest::AccessReport(pending.reading.until_ms));
-        let reply =
-            self.network.request(pending.reading.node, RequestLane::Request, body, REPORT_TIMEOUT);
-        let Ok(reply) = reply.await else { return };
-        let this = self.clone();
-        let result = owner::blocking(move || {
-            this.verify_and_store_report(pending, cbor::decode(&reply).ok().flatten())
-        });
-        if let Err(error) = result.await {
-            tracing::error!(%error, "failed to store an access report");
+    /// Requests a report from the node that notarized it. Returns `None` if that node does not
+    /// reply, and `Some(None)` if it replies without a report.
+    pub(super) async fn request_from_reporter(
+        &self,
+        report: &NotarizedReport,
+    ) -> Option<Option<ProvenAccessReport>> {
+        let Reading { node, until_ms, .. } = report.reading;
+        let body = cbor::encode(&PeerRequest::AccessReport(until_ms));
+        let reply = self.network.request(node, RequestLane::Request, body, REPORT_TIMEOUT).await;
+        Some(cbor::decode(&reply.ok()?).ok().flatten())
+    }
+
+    /// Requests a node's next report, and returns whether that report is settled. If the node does
+    /// not reply, a sibling may have the report. Otherwise a later round repeats the request.
+    async fn collect_report(self: &Arc<Self>, report: NotarizedReport) -> bool {
+        let mut delivered = self.request_from_reporter(&report).await;
+        for sibling in self.siblings.active() {
+            if delivered.is_none() && self.siblings.has_present_format(sibling) {
+                let replies =
+                    self.request_from_sibling(sibling, std::slice::from_ref(&report)).await;
+                delivered = replies.and_then(|mut it| it.pop()).filter(Option::is_some);
+            }
         }
+        let Some(delivered) = delivered else { return false };
+        let this = self.clone();
+        let result =
+            owner::blocking(move || this.verify_and_store_report(&report, delivered)).await;
+        result
+            .inspect_err(|error| tracing::error!(%error, "failed to store an access report"))
+            .is_ok()
     }
 
     /// Stores a delivered report if it matches the notarized root, and raises an alarm otherwise.
     fn verify_and_store_report(
         &self,
-        pending: PendingReport,
+        report: &NotarizedReport,
         delivered: Option<ProvenAccessReport>,
     ) -> Result<(), NodeError> {
-        let PendingReport { member, reading, transaction, mut progress } = pending;
-        let is_period_end =
-            LedgerState::newest(&self.ledger)?.ends_report_period(reading.until_ms)?;
-        // Accept a report only for the end of a period. Otherwise a node could notarize reports
-        // constantly and fill this node's disk.
-        let delivered = delivered.filter(|_| is_period_end);
-        let verified = delivered
-            .and_then(|delivered| delivered.open(&self.member, &reading.root).zip(Some(delivered)));
-        let Some((contents, list)) = verified else {
-            progress.add_missing_report();
-            if reading.until_ms.saturating_add(REPORT_RETENTION_MS) < self.started_ms {
-                tracing::warn!(member, node = reading.node, %transaction, "an access report is missing, because this node requested it after more than 30 days");
-            } else {
-                self.metrics.raise_alarm("reading");
-                tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");
-            }
-            return self.vault.set_report_progress(reading.node, &progress).map_err(vault_error);
+        let NotarizedReport { member, index, reading, transaction, .. } = report;
+        let verified =
+            report.verify(&LedgerState::newest(&self.ledger)?, &self.member, delivered)?;
+        let _guard = self.report_lock.lock();
+        let progress = self.vault.report_progress(reading.node).map_err(vault_error)?;
+        // The node may have been retired meanwhile, which marks its last reports as missing.
+        let Some(mut progress) = progress.filter(|it| it.requested_periods == *index) else {
+            return Ok(());
         };
-        // `add_report` returns whether the number of reads is unusually high.
-        if progress.add_report(reading.until_ms, &contents.reads) {
-            self.metrics.raise_alarm("reading");
-            tracing::warn!(member, node = reading.node, %transaction, "a partner node read far more of this member's records than usual");
+        match &verified {
+            // `add_report` returns whether the number of reads is unusually high.
+            Some((_, reads)) => {
+                if progress.add_report(reading.until_ms, reads) {
+                    self.metrics.raise_alarm("reading");
+                    tracing::warn!(member, node = reading.node, %transaction, "a partner node read far more of this member's records than usual");
+                }
+            }
+            None => {
+                progress.skip_to(index + 1);
+                if reading.until_ms.saturating_add(REPORT_RETENTION_MS) < self.started_ms {
+                    tracing::warn!(member, node = reading.node, %transaction, "an access report is missing, because this node requested it after more than 30 days");
+                } else {
+                    self.metrics.raise_alarm("reading");
+                    tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");
+                }
+            }
         }
-        let report = ReceivedReport { member, reading, transaction, list };
-        self.vault.store_report(&progress, &report, contents.reads).map_err(vault_error)
+        self.vault
+            .store_reports(reading.node, &progress, Vec::from_iter(verified))
+            .map_err(vault_error)
     }
 
     /// Returns the access report that a transaction notarized, if its node has delivered it.

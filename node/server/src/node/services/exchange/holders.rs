@@ -1,7 +1,9 @@
 //! The nodes that received one of this member's records, and whether they have erased it.
 
+use std::collections::BTreeMap;
+
 use precinto_exchange::{DeliveryEntry, ReceivedAck, VersionRef};
-use precinto_ports::{Holder, NodeError, ReplacedErasure, ReportedReads};
+use precinto_ports::{Holder, Holders, NodeError, ReplacedErasure, ReportedReads};
 use precinto_protocol::{
     agreements::{Destruction, EraseReplaced, RecordRef, retention::ExpiryDeclaration},
     hash::Hash,
@@ -11,7 +13,7 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 
-use super::{AgreementView, Exchange, vault_error};
+use super::{AgreementView, Exchange, report_log::ReportLog, vault_error};
 use crate::node::services::ledger_state::LedgerState;
 
 /// Returns the time at which a node declared the erasure of a delivered copy. A declaration made
@@ -155,7 +157,9 @@ impl Exchange {
         &self,
         record_type: RecordType,
         id: RecordId,
-    ) -> Result<Vec<Holder>, NodeError> {
+    ) -> Result<Holders, NodeError> {
+        // Check this first, because a recovery that ends later may add holders.
+        let is_recovering = self.is_recovering();
         let record = RecordRef { owner: self.member.clone(), record_type, id };
         let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         let erasures = Erasures::read_for(&agreement_view.ledger, &record)?;
@@ -163,12 +167,25 @@ impl Exchange {
             let precinto_exchange::ReportedReads { reads, until_ms, transaction } = it;
             ReportedReads { reads, until_ms, transaction }
         };
+        let first_version = agreement_view.ledger.version_by_number(&record, 1)?;
+        // Without the first version's time, every retired node and every report counts.
+        let filed_ms = first_version.as_ref().map_or(0, |(it, _)| it.recorded_ms);
+        let partner_nodes = self.partner_nodes();
+        // Read the missing reports before the reads, so that no report is in neither.
+        let mut possible_readers = BTreeMap::new();
+        for node in &partner_nodes {
+            if let Some(agreement) = agreement_view.last_signed_with(&node.member, record_type) {
+                let log = ReportLog::new(self, &agreement_view, (&node.member, node.id))?;
+                possible_readers.insert(node.id, (node, agreement, log.missing_since(filed_ms)?));
+            }
+        }
         let holder = |delivery: DeliveryEntry, possible_copies: Vec<NodeId>| {
             let readers =
                 self.vault.reported_reads(record_type, &id, (&delivery.member, delivery.node));
-            let progress = self.vault.report_progress(delivery.node).map_err(vault_error)?;
             Ok(Holder {
-                missing_reports: progress.map_or(0, |it| it.unreported_periods),
+                missing_reports: possible_readers
+                    .get(&delivery.node)
+                    .map_or(0, |(.., it)| it.count),
                 readers: readers.map_err(vault_error)?.into_iter().map(to_api_reads).collect(),
                 destroyed_ms: erasures.fully_erased_ms(&agreement_view.ledger, &delivery)?,
                 replaced_erasure: erasures.replaced(&delivery),
@@ -209,19 +226,36 @@ impl Exchange {
                 });
             }
         }
+        // A node that has reported reads had a copy. This node may know of no delivery, because a
+        // sibling made it, and the holder is offline or retired.
+        for (node, agreement, _) in possible_readers.values() {
+            if deliveries.iter().any(|it| it.node == node.id) {
+                continue;
+            }
+            let reads = self.vault.reported_reads(record_type, &id, (&node.member, node.id));
+            if let Some(oldest) = reads.map_err(vault_error)?.last() {
+                deliveries.push(DeliveryEntry {
+                    record: VersionRef { record_type, id, commitment: Hash::ZERO },
+                    member: node.member.clone(),
+                    node: node.id,
+                    agreement: agreement.id.clone(),
+                    delivered_ms: oldest.until_ms,
+                    ack: Some(ReceivedAck { error_code: None, received_ms: oldest.until_ms }),
+                });
+            }
+        }
         deliveries.sort_by(|a, b| (&a.member, a.node).cmp(&(&b.member, b.node)));
-        // Only version 1 has the time at which the record was first filed. If the newest version is
-        // a later one, use 0, so that every retired node counts as a possible holder.
-        let first_version = agreement_view.version(&record)?.filter(|it| it.number == 1);
-        let filed_ms = first_version.map_or(0, |it| it.recorded_ms);
-        let partner_nodes: Vec<Node> =
-            self.nodes.borrow().iter().filter(|it| it.member != self.member).cloned().collect();
         let copies_at = |member: &str| {
             let mut nodes = possible_copies(&partner_nodes, &deliveries, member, filed_ms);
             nodes.retain(|node| erasures.expiry_declarations.iter().all(|it| it.node != *node));
             nodes
         };
-        deliveries.iter().map(|it| holder(it.clone(), copies_at(&it.member))).collect()
+        let holders = deliveries.iter().map(|it| holder(it.clone(), copies_at(&it.member)));
+        Ok(Holders {
+            holders: holders.collect::<Result<_, NodeError>>()?,
+            reports_since_ms: possible_readers.values().filter_map(|(.., it)| it.until_ms).max(),
+            is_recovering,
+        })
     }
 }
 

@@ -38,12 +38,14 @@ mod holders;
 mod id_keys;
 mod indexing;
 mod inventory;
+mod missing_reports;
 mod quota;
 mod rating;
 mod receiver;
 mod recovery;
 mod references;
 mod removed;
+mod report_log;
 mod returning;
 mod sender;
 mod sibling_copies;
@@ -171,6 +173,8 @@ pub(in crate::node) struct Exchange {
     pub undeclared: UndeclaredErasures,
     /// The progress of erasing the records that cutoffs cover.
     pub sweeps: Sweeps,
+    /// Held while the progress in collecting access reports is read, changed and stored.
+    pub report_lock: parking_lot::Mutex<()>,
     /// Number of fetched chunks that could not be stored, for example because the file's digest was
     /// wrong. Each failure changes which node is tried first.
     pub rejected_chunk_count: AtomicUsize,

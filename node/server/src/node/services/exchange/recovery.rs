@@ -178,7 +178,12 @@ impl Exchange {
         }
     }
 
-    fn connected_nodes(&self) -> BTreeSet<NodeId> {
+    /// Whether a node that might hold copies of this member's records has yet to report them.
+    pub(in crate::node) fn is_recovering(&self) -> bool {
+        self.recovery.borrow().as_ref().is_none_or(|it| *it != Recovery::default())
+    }
+
+    pub(super) fn connected_nodes(&self) -> BTreeSet<NodeId> {
         self.network.peers().iter().filter(|it| it.connected).map(|it| it.node).collect()
     }
 

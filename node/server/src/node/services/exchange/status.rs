@@ -9,10 +9,10 @@ use precinto_protocol::identity::MemberId;
 use tokio::time::{sleep, timeout};
 
 use super::{
-    Exchange,
+    AgreementView, Exchange,
     deliveries::{Counters, MAX_LISTED},
     inventory::is_expected,
-    vault_error,
+    report_log::ReportLog,
 };
 use crate::node::{
     owner,
@@ -101,14 +101,14 @@ impl Status {
         let counters = self.counters.current().await?;
         let exchange = self.exchange.clone();
         owner::blocking(move || {
-            let ledger = LedgerState::newest(&exchange.ledger)?;
+            let view = AgreementView::newest(&exchange.ledger, &exchange.member)?;
             let nodes = exchange.nodes.borrow().clone();
             let other_members =
                 nodes.iter().filter(|it| it.is_active() && it.member != exchange.member);
             let other_members: BTreeSet<&MemberId> = other_members.map(|it| &it.member).collect();
             let mut partners: Vec<_> =
                 other_members.into_iter().map(|it| counters.partner(it)).collect();
-            partners.iter_mut().try_for_each(|it| exchange.count_reports(&ledger, it))?;
+            partners.iter_mut().try_for_each(|it| exchange.count_reports(&view, it))?;
             let recovery = exchange.recovery.borrow().clone();
             // Here, recovery is the fetching of missing records, not the recovery of a channel.
             // Until the node has checked all records once, report an empty recovery status, which
@@ -179,18 +179,16 @@ impl Exchange {
         owners
     }
 
-    /// Sets two fields of `partner`. `untold` is the number of access reports that the partner's
-    /// nodes have not delivered. `told_ms` is the time up to which all of those nodes have
-    /// reported.
-    fn count_reports(&self, ledger: &LedgerState, partner: &mut Partner) -> Result<(), NodeError> {
+    /// Sets the fields of `partner` that describe its access reports.
+    fn count_reports(&self, view: &AgreementView, partner: &mut Partner) -> Result<(), NodeError> {
         let mut reported_ms = Vec::new();
-        for node in self.other_nodes_of(&partner.member) {
-            let notarized_count = ledger.report_count((&partner.member, node))?.unwrap_or(0);
-            let progress =
-                self.vault.report_progress(node).map_err(vault_error)?.unwrap_or_default();
-            partner.untold += progress.unreported_periods
-                + notarized_count.saturating_sub(progress.requested_periods);
-            reported_ms.push(progress.reported_until_ms);
+        for node in self.partner_nodes().iter().filter(|it| it.member == partner.member) {
+            let log = ReportLog::new(self, view, (&node.member, node.id))?;
+            let (progress, _) = log.progress()?;
+            partner.untold += progress.missing().map(|it| it.end - it.start).sum::<u64>()
+                + log.count.saturating_sub(progress.requested_periods);
+            partner.reports_since_ms = partner.reports_since_ms.max(log.missing_since(0)?.until_ms);
+            reported_ms.extend(node.is_active().then_some(progress.reported_until_ms));
         }
         partner.told_ms = reported_ms.into_iter().min().filter(|it| *it > 0);
         Ok(())

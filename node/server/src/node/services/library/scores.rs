@@ -88,7 +88,8 @@ impl Scores {
                 json!(StoredScore { score, images: images_key(&document) }),
             ));
         }
-        self.store.change(SECTION, |values| {
+        self.store.change_and_rewrite(SECTION, |values, rewrites| {
+            entries.iter().for_each(|(id, _)| rewrites.insert(id.clone()));
             values.extend(entries);
             let message = format!("at most {MAX_SCORES} scans can have a score");
             (values.len() <= MAX_SCORES)

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use precinto_exchange::{Entry, VaultError};
-use precinto_ports::{Holder, MentioningDocument, Mentions, NodeError};
+use precinto_ports::{Holder, Holders, MentioningDocument, Mentions, NodeError};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
 use precinto_records::Facts;
 use precinto_register::Mention;
@@ -36,7 +36,8 @@ impl Inner {
         // vault holds.
         let commitments = self.exchange.vault.commitments_from(from);
         let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
-        let mut page = Mentions::default();
+        let mut page =
+            Mentions { is_recovering: self.exchange.is_recovering(), ..Mentions::default() };
         let mut bytes = 0;
         let started = Instant::now();
         for (examined, commitment) in commitments.enumerate() {
@@ -91,11 +92,17 @@ impl Inner {
         if matching_fields.is_empty() || (notarized.is_none() && !is_own) {
             return Ok(None);
         }
-        let holders = match (&notarized, &newest) {
+        let (holders, reports_since_ms) = match (&notarized, &newest) {
             (Some((filing, ..)), Some(newest)) if is_own => {
-                self.recipients(agreement_view, &record, (filing, newest), &matching_fields)?
+                let Holders { holders, reports_since_ms, .. } =
+                    self.exchange.holders(record_type, record.id)?;
+                let versions = (filing, newest);
+                (
+                    self.recipients(agreement_view, &record, versions, &matching_fields, holders)?,
+                    reports_since_ms,
+                )
             }
-            _ => Vec::new(),
+            _ => Default::default(),
         };
         let agreement_ids =
             notarized.iter().flat_map(|(_, _, sharing)| sharing).flat_map(|it| &it.agreements);
@@ -110,11 +117,12 @@ impl Inner {
             document: entry.text,
             matching_fields,
             holders,
+            reports_since_ms,
             onward,
         }))
     }
 
-    /// Returns the holders that may have received any of the `matching_fields`, which are JSON
+    /// Returns those `holders` that may have received any of the `matching_fields`, which are JSON
     /// pointers. Each holder is paired with `true` if it certainly received one.
     fn recipients(
         &self,
@@ -122,6 +130,7 @@ impl Inner {
         record: &RecordRef,
         (filing, newest): (&Version<Facts>, &Version<Facts>),
         matching_fields: &[String],
+        holders: Vec<Holder>,
     ) -> Result<Vec<(Holder, bool)>, NodeError> {
         let version_by_commitment = |commitment| {
             agreement_view.ledger.version_with_commitment((record.record_type, newest), commitment)
@@ -146,7 +155,7 @@ impl Inner {
             .deliveries_of(record.record_type, &record.id)
             .map_err(vault_error)?;
         let mut recipients = Vec::new();
-        for holder in self.exchange.holders(record.record_type, record.id)? {
+        for holder in holders {
             let delivery = deliveries.iter().find(|it| it.node == holder.node);
             let delivered_version = delivery
                 .map(|it| version_by_commitment(&it.record.commitment))

@@ -7,7 +7,7 @@ use precinto_import::tables::{Contents, Correlation, PlaceNames};
 use precinto_library::LabelTables;
 use precinto_ports::{
     AcceptedChange, AccessReport, BoxFuture, ChangesQuery, CheckResult, Coverage, Cursor,
-    EventView, ExchangeStatus, FileState, FilingError, Holder, Mentions, OfficerCall, PendingPage,
+    EventView, ExchangeStatus, FileState, FilingError, Holders, Mentions, OfficerCall, PendingPage,
     PortFuture, ProposalRef, ReadContext, RecordAges, RecordChanges, RecordOpening, RecordPage,
     RecordSearch, RecordsPort, RetentionChange, RetentionState, StoredRecord, Submission,
     TableReceivers, Upload,
@@ -367,7 +367,7 @@ impl RecordsPort for RecordService {
         Box::pin(self.0.status.current())
     }
 
-    fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>> {
+    fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Holders> {
         Box::pin(self.blocking(move |inner| inner.exchange.holders(record_type, id)))
     }
 
