@@ -289,6 +289,14 @@ def test_a_result_warns_of_records_that_only_a_sibling_holds(node):
         client.members()
 
 
+def test_a_result_warns_of_each_kind_of_data_that_it_may_lack(node):
+    headers = {"precinto-may-lack": "decisions, reports"}
+    client, _ = node([httpx.Response(200, json={"members": [], **AS_OF}, headers=headers)])
+    with pytest.warns(UserWarning, match="may lack") as caught:
+        client.members()
+    assert [str(it.message).split()[4] for it in caught] == ["decisions", "reads,"]
+
+
 def test_the_pending_proposals_warn_of_those_at_other_nodes():
     response = httpx.Response(200, json={"pending": [], "other_nodes": [{"node": 4, "count": 2}]})
     client = Client("http://node", "t", http=httpx.MockTransport(lambda _: response))

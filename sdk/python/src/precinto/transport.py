@@ -39,6 +39,13 @@ _NOT_SUBMITTED_CODES = frozenset(
 )
 """Error codes which mean that the node submitted nothing to the ledger, so a write may be sent again."""
 
+_MISSING_DATA = {
+    "decisions": "decisions that were made at another node of your member",
+    "reports": "reads, because the node lacks earlier access reports",
+    "trail": "entries of the audit trail that are not at this node",
+}
+"""The values of the header `Precinto-May-Lack`. Missing records have warnings that name their owners."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Retries:
@@ -291,7 +298,7 @@ class Transport:
                 timeout=httpx.Timeout(seconds, connect=CONNECT_SECONDS),
             )
         _warn_of_outage(response)
-        _warn_of_missing_records(response)
+        _warn_of_missing_data(response)
         if not response.is_success:
             raise _response_error(response)
         _warn_of_unconfirmed_nodes(response)
@@ -336,7 +343,10 @@ def _warn_of_outage(response: httpx.Response) -> None:
         warnings.warn(message, CutOffWarning, stacklevel=1)
 
 
-def _warn_of_missing_records(response: httpx.Response) -> None:
+def _warn_of_missing_data(response: httpx.Response) -> None:
+    for kind in response.headers.get_list("precinto-may-lack", split_commas=True):
+        if kind in _MISSING_DATA:
+            warnings.warn(f"the result may lack {_MISSING_DATA[kind]}", stacklevel=1)
     if owners := response.headers.get("precinto-incomplete"):
         message = f"the result may lack records of {owners} that another node of your member holds"
         warnings.warn(message, stacklevel=1)
