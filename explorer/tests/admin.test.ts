@@ -129,6 +129,11 @@ story("an administrator manages an account, its token and a webhook", async ({ o
       status = 204;
       await see(row, "Delivered");
       assert.equal(signature, `v1,${createHmac("sha256", key).update(signed).digest("base64")}`);
+      status = 410;
+      await press(row, "Send a test");
+      await see(row, /Status 410 after/);
+      assert.match(signed, /^test-.*"test":true/);
+      await see(row, "Delivered");
       await inspect(page, "admin-webhooks");
       await press(row, "Remove");
       await confirm("Remove");

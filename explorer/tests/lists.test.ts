@@ -62,13 +62,14 @@ story("long lists have totals, an order and a position, and a new member has a s
     await page.unrouteAll();
   });
 
-  await step("the page and its export say that a sibling holds more records", async () => {
+  await step("the page and its export say that a sibling holds more records and decisions", async () => {
     const { documents } = await (await page.request.get("/v1/documents?issuer=uy-dna")).json();
-    const headers = { "Precinto-Incomplete": "pe-sunat" };
+    const headers = { "Precinto-Incomplete": "pe-sunat", "Precinto-May-Lack": "records, decisions" };
     await page.route("**/v1/documents?*", (route) => route.fulfill({ headers, json: { documents } }));
     await page.goto("/documents");
     await see(page.getByRole("alert"), "may lack records of");
-    assert.match((await exported(page))[0], /may lack records of pe-sunat/);
+    await see(page.getByRole("alert"), "may lack decisions");
+    assert.match((await exported(page))[0], /may lack records of pe-sunat.*may lack decisions/);
     await page.unrouteAll();
   });
 

@@ -13,7 +13,7 @@ import { EraseReplaced } from "./Erase";
 import { type Json, textAt } from "./json";
 import { documentOf, reload, type RecordProps } from "./record";
 import css from "./records.module.css";
-import { HolderReads, HolderState, isGone, State, useWithdrawnLabel } from "./State";
+import { HolderReads, HolderState, isGone, ReportsSince, State, useWithdrawnLabel } from "./State";
 
 export type Version = Schemas["VersionAnswer"];
 
@@ -112,6 +112,7 @@ export function Holders({ kind: { type, section }, record: { id } }: RecordProps
   });
   return (
     <Section title={t("holders")} screenOnly>
+      <ReportsSince ms={query.data?.reports_since_ms} />
       <Loaded query={query}>
         {({ holders }) => (
           <Table

@@ -2,6 +2,7 @@
 import type { ReactElement } from "react";
 import type { Schemas } from "../api/client";
 import { useFormat, useText } from "../text";
+import { Note } from "../ui/feedback";
 import { Status, type Tone } from "../ui/marks";
 import css from "./records.module.css";
 
@@ -70,6 +71,13 @@ function HolderStatus({ holder: { destroyed_ms, verified, replaced } }: HolderPr
       )}
     </div>
   );
+}
+
+/** The time since which this node has all access reports about a record, if it lacks earlier ones. */
+export function ReportsSince({ ms }: { ms?: number | null }): ReactElement | null {
+  const t = useText("records");
+  const format = useFormat();
+  return ms ? <Note tone="suspended">{t("reportsSince", { time: format.time(ms) })}</Note> : null;
 }
 
 /**

@@ -1,6 +1,6 @@
-/** The warning that the page may lack records that another node of the member holds. */
+/** The warning that the page may lack records or decisions that another node of the member holds. */
 import { type ReactElement, useSyncExternalStore } from "react";
-import { incompleteOwners, onIncomplete } from "../api/incomplete";
+import { incompleteOwners, mayLackDecisions, onIncomplete } from "../api/incomplete";
 import { useFormat, useText } from "../text";
 import { Button } from "../ui/fields";
 import { useMembers } from "../ui/marks";
@@ -11,10 +11,12 @@ export function Incomplete(): ReactElement | null {
   const format = useFormat();
   const members = useMembers();
   const owners = useSyncExternalStore(onIncomplete, () => incompleteOwners().join());
-  if (!owners) return null;
+  const lacksDecisions = useSyncExternalStore(onIncomplete, mayLackDecisions);
+  if (!owners && !lacksDecisions) return null;
   return (
     <p className={css.warning} role="alert">
-      {c("heldElsewhere", { members: format.list(owners.split(",").map(members.name)) })}{" "}
+      {owners && `${c("heldElsewhere", { members: format.list(owners.split(",").map(members.name)) })} `}
+      {lacksDecisions && `${c("decidedElsewhere")} `}
       <Button kind="link" onClick={() => location.reload()}>
         {c("refresh")}
       </Button>

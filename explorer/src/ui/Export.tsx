@@ -1,7 +1,7 @@
 /** The buttons that download a table as XLSX or CSV. A file is written only after all its rows have been read. */
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import { cutOffSince, type CachedResult } from "../api/client";
-import { incompleteOwners, onIncomplete } from "../api/incomplete";
+import { incompleteOwners, mayLackDecisions, onIncomplete } from "../api/incomplete";
 import { useText } from "../text";
 import { ErrorNote, Progress } from "./feedback";
 import { Button } from "./fields";
@@ -40,7 +40,11 @@ export function Export({ label, name, rows, cachedResult, caveats = [] }: Props)
     const { signal } = (controller.current = new AbortController());
     setState({});
     const owners = new Set(cachedResult && (cachedResult.incomplete ?? incompleteOwners()));
-    const unsubscribe = onIncomplete((named) => named.forEach((it) => owners.add(it)));
+    const notes = new Set(cachedResult && mayLackDecisions() ? [c("decidedElsewhere")] : []);
+    const unsubscribe = onIncomplete((named, lacksDecisions) => {
+      for (const owner of named) owners.add(owner);
+      if (lacksDecisions) notes.add(c("decidedElsewhere"));
+    });
     try {
       const cutOffAtStart = cutOffSince;
       const loadedRows = await rows(signal, (count) => signal.aborted || setState({ count }));
@@ -48,7 +52,7 @@ export function Export({ label, name, rows, cachedResult, caveats = [] }: Props)
       const cutOffText = cutOffMs === undefined ? undefined : new Date(cutOffMs).toISOString().replace(/\.\d+/, "");
       const missing = owners.size > 0 ? [c("heldElsewhere", { members: [...owners].join(", ") })] : [];
       const datedRows = withColumn(loadedRows, c("cutOffSince"), cutOffText);
-      const cells = withColumn(datedRows, c("resultIncomplete"), [...missing, ...caveats].join(" "));
+      const cells = withColumn(datedRows, c("resultIncomplete"), [...missing, ...notes, ...caveats].join(" "));
       const xlsxModule = format === "xlsx" && (await import("./xlsx"));
       signal.throwIfAborted();
       if (xlsxModule && !xlsxModule.fits(cells)) throw new Error(c("exceedsSheet", xlsxModule.LIMITS));

@@ -1,5 +1,5 @@
 /** The webhooks to which the member's nodes post events. */
-import { useQuery } from "@tanstack/react-query";
+import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ok, queries, type Schemas } from "../../api/client";
 import { useText } from "../../text";
@@ -32,6 +32,11 @@ export function Webhooks(): ReactElement {
   const t = useText("admin");
   const c = useText("common");
   const [webhookToRemove, setWebhookToRemove] = useState<Webhook>();
+  const test = useMutation({
+    mutationFn: (id: string) => ok(api.POST("/v1/webhooks/{id}/test", { params: { path: { id } } })),
+    onSuccess: reload,
+    onError: (error) => announce(error.message),
+  });
   const query = useQuery({
     queryKey: ["webhooks"],
     queryFn: () => ok(api.GET("/v1/webhooks")),
@@ -56,13 +61,19 @@ export function Webhooks(): ReactElement {
               { title: t("events"), cell: (it) => <Events webhook={it} /> },
               { title: t("topics"), cell: (it) => (it.topics.length > 0 ? it.topics.join(" ") : c("all")) },
               { title: c("status"), cell: (it) => <DeliveryStatus webhook={it} /> },
+              { title: t("lastAttempt"), cell: (it) => <LastAttempt webhook={it} /> },
               { title: t("nextEvent"), cell: (it) => <code>{it.cursor}</code> },
               {
                 title: c("actions"),
                 cell: (webhook) => (
-                  <Button kind="link" onClick={() => setWebhookToRemove(webhook)}>
-                    {t("remove")}
-                  </Button>
+                  <>
+                    <Button kind="link" aria-disabled={test.isPending} onClick={() => test.mutate(webhook.id)}>
+                      {t("sendTest")}
+                    </Button>{" "}
+                    <Button kind="link" onClick={() => setWebhookToRemove(webhook)}>
+                      {t("remove")}
+                    </Button>
+                  </>
                 ),
               },
             ]}
@@ -127,6 +138,20 @@ function DeliveryStatus({ webhook: { failures, problem, delivered_ms, node } }: 
   return (
     <>
       <Status tone="valid">{t("delivered")}</Status> <Time at={delivered_ms} />
+    </>
+  );
+}
+
+function LastAttempt({ webhook: { attempts } }: { webhook: Webhook }): ReactElement | null {
+  const t = useText("admin");
+  const attempt = attempts?.at(0);
+  if (!attempt) return null;
+  const { time_ms, status, duration_ms: duration } = attempt;
+  return (
+    <>
+      <Time at={time_ms} />
+      <br />
+      <small role="status">{status ? t("attemptStatus", { status, duration }) : t("noResponse", { duration })}</small>
     </>
   );
 }

@@ -13,7 +13,7 @@ import { EraseCopy, EraseReplaced } from "../../records/Erase";
 import { textAt } from "../../records/json";
 import { recordPath } from "../../records/paths";
 import { documentOf } from "../../records/record";
-import { HolderReads, HolderState, State } from "../../records/State";
+import { HolderReads, HolderState, ReportsSince, State } from "../../records/State";
 import { useWords } from "../../records/words";
 import { LookoutNote } from "../../shared/lookouts";
 import { useFormat, useText } from "../../text";
@@ -215,12 +215,14 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
   const c = useText("common");
   const format = useFormat();
   const { hasAnyRole } = useSession();
+  const recordsText = useText("records");
   const [rowLimit, setRowLimit] = useState(ROWS_PER_PAGE);
   const { mentions, damaged, recovering, incomplete, nodesWithDrafts } = result;
   const caveats: string[] = [];
   if (recovering) caveats.push(t("recovering"));
   if (nodesWithDrafts.length > 0)
     caveats.push(t("draftsElsewhere", { nodes: format.list(nodesWithDrafts.map(String)) }));
+  if (mentions.some((it) => it.reports_since_ms)) caveats.push(recordsText("readsIncomplete"));
   const isComplete = damaged === 0 && incomplete.length === 0 && caveats.length === 0;
   const hasOtherMatches = [result.mappings, result.lookouts, result.watchLists, result.grounds].flat().length > 0;
   const counts = { count: mentions.length, records: new Set(mentions.map(recordKeyOf)).size };
@@ -347,9 +349,9 @@ function Holders({ mention }: MentionProps): ReactNode {
   const t = useText("request");
   const format = useFormat();
   const { member } = useSession();
-  if (mention.holders.length === 0)
+  if (mention.holders.length === 0 && !mention.reports_since_ms)
     return <small>{t(mention.member === member ? "notDelivered" : "ownerKnows")}</small>;
-  return mention.holders.map((holder, index) => (
+  const holders = mention.holders.map((holder, index) => (
     <div key={index} className={css.lines}>
       <span>
         <Member id={holder.member} />{" "}
@@ -361,6 +363,12 @@ function Holders({ mention }: MentionProps): ReactNode {
       </div>
     </div>
   ));
+  return (
+    <>
+      {holders}
+      <ReportsSince ms={mention.reports_since_ms} />
+    </>
+  );
 }
 
 function Erase({ mention, onErased }: MentionProps & { onErased: () => void }): ReactNode {

@@ -29,6 +29,7 @@ const ACTION_PATTERNS = Object.entries({
   newAccount: /\/users$/,
   newWebhook: /\/webhooks$/,
   webhookSecret: /\/webhooks\/.*\/secret$/,
+  webhookTest: /\/webhooks\/.*\/test$/,
   endWebhook: /\/webhooks\//,
   saveMapping: /\/mappings\/\{kind\}$/,
   deleteMapping: /\/mappings\/.*\/delete$/,
@@ -70,6 +71,7 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   // An account is listed once for each of its pseudonyms.
   const accountNames = new Set(accounts?.accounts.map((it) => it.name));
   const [gaps, setGaps] = useState<Schemas["AuditGap"][]>([]);
+  const [otherNodes, setOtherNodes] = useState<Schemas["UnsearchedNode"][]>([]);
   const format = useFormat();
   const { from, until, ...otherFilters } = filters.value;
   const lastDayStartMs = startOfDayMs(until);
@@ -101,6 +103,11 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
         <DayInput label={ledgerText("until")} {...filters.bind("until")} />
       </FilterBar>
       {otherFilters.subject && <small>{t("subjectHint")}</small>}
+      {otherNodes.map(({ node, retired }) => (
+        <Note key={node} tone="suspended">
+          {t(retired ? "retiredNode" : "otherNode", { node })}
+        </Note>
+      ))}
       {gaps.map((gap) => (
         <Note key={gap.seq} tone="suspended">
           {t("gap", {
@@ -123,6 +130,7 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
           const page = await ok(api.GET(`/v1/audit/${kind}`, { params }));
           setHead({ seq: page.head_seq, hash: page.head_hash });
           setGaps(page.gaps ?? []);
+          setOtherNodes(page.other_nodes ?? []);
           return { rows: page.entries, next: page.next };
         }}
         columns={[
