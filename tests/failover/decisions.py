@@ -1,4 +1,6 @@
-"""Changes every kind of decision that a member's nodes share, and compares the nodes' responses."""
+"""Changes every kind of decision that a member's nodes share, and compares the nodes' responses,
+including the access reports of a partner.
+"""
 
 import json
 import secrets
@@ -58,6 +60,7 @@ class Decisions:
     def change_all(self, node: Node) -> None:
         """Changes every shared kind at one node."""
         self.round += 1
+        self.partners.read_own_result()
         self.change_accounts(node)
         self.replace_token(node)
         self.change_as_officer(node)
@@ -144,7 +147,8 @@ class Decisions:
             "eligible": [True, self.round % 2 == 0, True],
             "eligible branches": [it == self.round for it in range(1, self.round + 1)],
             "findings in the feed": self.partners.findings,
-            "owners in the feed": ["pe-sunat", "uy-dna"],
+            "owners in the feed": [MEMBER, "pe-sunat", "uy-dna"],
+            "reads at the partner": self.partners.reads,
             "undismissed findings": 1,
             "watched firms": 2,
             "sheets": [f"S{self.round}"],
@@ -167,7 +171,11 @@ class Decisions:
         withholdings = api.call("/v1/aeo/withholdings?lifted=true")["withholdings"]
         persons = [it for it in admin.call("/v1/users")["users"] if it["name"].startswith("person-")]
         webhooks = admin.call("/v1/webhooks")["webhooks"]
+        holders = api.call(f"/v1/records/control-result/{self.partners.own_result}/holders")["holders"]
+        reads = [read for it in holders if it["member"] == "uy-dna" for read in it["readers"]]
         return {
+            "access reports": reads,
+            "reads at the partner": sum(it["count"] for it in reads),
             "check": check["rows"],
             "counted findings": check["rows"][0].get("findings"),
             "missing findings": check.get("findings_incomplete", []),

@@ -68,7 +68,7 @@ def replace_without_partners(network: Network, decisions: Decisions) -> None:
     decisions.compare(is_idle=True)
     network.start(uruguay)
     network.wait_ready(uruguay)
-    print("a replaced node got the decisions and the partners' records from its sibling alone", flush=True)
+    print("a replaced node got the decisions, records and access reports from its sibling alone", flush=True)
 
 
 class Run:

@@ -209,6 +209,7 @@ class Network:
         text += "[contracts.governance]\n[contracts.aeo]\n[contracts.agreements]\n[contracts.control-results]\n"
         text += "[contracts.aeo-details]\n"
         text += "[parameters]\nattest-members = 2\ncall-fuel = 20000000\nmax-expiry-ms = 600000\n"
+        text += "reading-period-ms = 5000\n"
         (self.directory / "network.toml").write_text(text)
         self.do("network init --config network.toml")
         for it in self.pair:

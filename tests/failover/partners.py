@@ -31,6 +31,9 @@ class Partners:
         self.uruguay = network.nodes[2]
         self.peru = network.nodes[3]
         self.findings = 0
+        self.own_result = ""
+        self.reads = 0
+        """The number of Uruguay's reads of `own_result`."""
 
     def conclude(self, partner: Node, command: str, acceptance: str, terms: str) -> None:
         """Concludes an agreement or an arrangement whose id is that of the partner."""
@@ -51,6 +54,7 @@ class Partners:
         network.do("aeo import list.csv", self.uruguay, "officer")
         self.file_seizure(self.peru, "150000033")
         self.add_finding()
+        self.own_result = self.file_seizure(network.pair[0], "150000044")
         network.do(f"agreement leave {self.peru.member}", network.pair[0], "supervisor")
 
     def certify_branches(self, firm: int) -> list[dict[str, str]]:
@@ -64,6 +68,13 @@ class Partners:
             officer.call("/v1/aeo/authorizations?wait=committed", form)
             identifiers.append(identifier)
         return identifiers
+
+    def read_own_result(self) -> None:
+        """Reads the member's result once more at Uruguay's node, which reports the read."""
+        officer = self.network.initial_account(self.uruguay, "officer")
+        path = f"/v1/records/control-result/{self.own_result}?member={MEMBER}"
+        until("the partner's read", lambda: officer.send(path)[1].get("record"))
+        self.reads += 1
 
     def add_finding(self) -> str:
         """Files one more seizure that names the holder of UY-1, and returns its id."""
