@@ -14,10 +14,10 @@ declare -rA STAGE_INPUTS=(
   [generated_requests]='tests/security/.*|docs/assurance/ROLES.md'
   [house]='.*'
   [lint]='.*'
-  [manual]="$PYTHON|README.md|docs/TOUR.md|docs/using/AEO.md|docs/internals/CONTRACTS.md|docs/integrating/OWN-CONTRACTS.md"
+  [manual]="$PYTHON|README.md|docs/TOUR.md|docs/using/AEO.md|docs/internals/CONTRACTS.md|docs/integrating/.*"
   [python]="$PYTHON|docs/integrating/FEED.md|docs/using/OWN-MODELS.md|tests/compat/75f83027/.*|sdk/typescript/src/.*|explorer/package-lock.json"
   [python_without_network]="$PYTHON"
-  [rust]='examples/contract/.*|tests/compat/.*/network.tar.xz|README.md|docs/assurance/BENCHMARKS.md|docs/integrating/ERRORS.md|docs/operating/(CONFIGURATION|OPERATIONS).md|docs/using/(CLI|IMPORT|RECORDS).md'
+  [rust]='examples/contract/.*|tests/compat/.*/network.tar.xz|README.md|docs/assurance/BENCHMARKS.md|docs/integrating/ERRORS.md|docs/reference/API.md|docs/operating/(CONFIGURATION|OPERATIONS).md|docs/using/(CLI|IMPORT|RECORDS).md'
   [training]='sdk/python/.*'
   [typescript]='sdk/typescript/.*'
 )

@@ -1,4 +1,4 @@
-"""The commands of the README, the tour, the contract guide and `--help` work on real networks."""
+"""The commands of the manual and of `--help` work on real networks."""
 
 import json
 import os
@@ -10,6 +10,7 @@ from contextlib import closing
 
 import pytest
 
+import integrator_pages
 from network import NODES, PROGRAM, ROOT, TARGET, new_address
 from transcript import Terminal, commands, match
 
@@ -67,6 +68,8 @@ def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
         terminal.run(f"{RUN} &", RUNNING)
         for command, shown in steps:
             terminal.run(command.replace("curl ", "curl --fail "), shown if shows_output else None)
+        if page == "README.md":
+            integrator_pages.run_on_samples(terminal)
         if page == "docs/using/AEO.md":
             run_the_examples_of_the_help(terminal)
 
@@ -94,8 +97,12 @@ def use_the_contract(terminal):
     """Runs the page for a contract's clients, on the network that the contract guide leaves."""
     page = (ROOT / "docs/integrating/OWN-CONTRACTS.md").read_text()
     program, printed = re.findall(r"^```(?:python|text)\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
-    for command, shown in commands(page):
-        terminal.run(command, shown)
+    outputs = [
+        terminal.run(command, shown) for command, shown in integrator_pages.steps("OWN-CONTRACTS.md")
+    ]
+    transaction = re.findall(r"transaction (\w+)", outputs[0].read_text())[0]
+    for command in integrator_pages.inline_commands("OWN-CONTRACTS.md"):
+        terminal.run(integrator_pages.fill(command, ID=transaction, FILE="call.precinto"), None)
     terminal.run(f"python -c {shlex.quote(program)}", printed)
     # The comparison with a page ignores numbers.
     query = "precinto contract query example-quota"
@@ -107,6 +114,10 @@ def use_the_contract(terminal):
         terminal.run(command, None)
     for verb in ("call", "query"):
         terminal.run(f"precinto contract {verb} governance members", "error: ... [built-in-contract] ...")
+
+
+def test_all_code_of_the_pages_for_integrators_is_run_or_listed():
+    assert integrator_pages.unused_code() == sorted(integrator_pages.NOT_RUN)
 
 
 def test_the_first_run_leaves_a_private_login_for_each_member_and_role(first_run):

@@ -1,7 +1,8 @@
 """Runs the console blocks of a Markdown page, and compares each command's output with the page.
 
 Numbers and ids may differ from the page, and `...` stands for any text. An id that the page shows in
-an output is replaced by the real id in later commands.
+an output is replaced by the real id in later commands. A command such as `name=value` sets a variable for
+the later commands.
 """
 
 import os
@@ -17,6 +18,7 @@ ID = r"[0-9a-f]{16,}|whsec_\S+"
 TIMING = re.compile(r"members \([a-z, -]+\)|Signed by [a-z, -]+, as of|leader(?= +\d)|\([\w. ]+ ago\)")
 # A busy machine makes any command wait for an index.
 WAITING = re.compile(r"^Loading [a-z ]+ at the node \(\d+ of \d+\); waiting$", re.MULTILINE)
+ASSIGNMENT = re.compile(r"""(\w+)=(?:"[^"]*"|\$\(.*\)|\S+)""", re.DOTALL)
 PATIENCE_S = 120
 
 
@@ -59,15 +61,19 @@ class Terminal:
         self.ids: dict[str, str] = {}
         self.jobs: list[subprocess.Popen] = []
 
-    def run(self, command: str, shown: str | None) -> None:
+    def run(self, command: str, shown: str | None) -> Path:
         """Runs a command that must print `shown`; None accepts any output of a successful command.
 
         A reader types more slowly than nodes replicate, so a command is repeated until its output matches.
+        Returns the file with the output.
         """
         command = re.sub(
             ID, lambda it: self.ids.get(it[0], it[0]), command.replace("127.0.0.1", self.address)
         )
         log = self.directory / f"output-{time.monotonic_ns()}.txt"
+        value = log.with_suffix(".value")
+        if assignment := ASSIGNMENT.fullmatch(command):
+            command += f' && printf %s "${assignment[1]}" >{value.name}'
         background = command.endswith("&")
         fails = "# fails" in command or bool(re.search("^error: ", shown or "", re.MULTILINE))
         if background:
@@ -81,10 +87,13 @@ class Terminal:
             ids = match("..." if shown is None else shown, output)
             if ids is not None and bool(status) == fails:
                 self.ids.update(ids)
-                return
+                if assignment:
+                    self.environment[assignment[1]] = value.read_text()
+                return log
             report = f"$ {command}\n{output}[exit {status}]"
             first = report if background or first is None else first
-            assert time.monotonic() < deadline, f"{first}\nThe page shows:\n{shown}\nLast output:\n{output}"
+            can_change = time.monotonic() < deadline and not (background and status is not None)
+            assert can_change, f"{first}\nThe page shows:\n{shown}\nLast output:\n{output}"
             time.sleep(0.5)
 
     def start(self, command: str, log: Path) -> subprocess.Popen:
