@@ -2,6 +2,7 @@
 
 The sources are schemas/openapi.json and the JSON Schemas of control results and declarations. The result is
 OpenAPI 3.0, in the constructs that Java and C# generators handle. tests/clients tests those rules.
+The examples come from schemas/integration-examples.json, which sdk/python/tests/api_examples.py describes.
 """
 
 import json
@@ -14,6 +15,7 @@ Json = dict[str, Any]
 
 SCHEMAS = Path(__file__).resolve().parent.parent / "schemas"
 TARGET = SCHEMAS / "openapi-integration.json"
+EXAMPLES = "integration-examples.json"
 OPERATIONS = (
     *("find_operator", "show_authorization", "check_list", "check_declarations", "lookup_tags"),
     *("certify", "amend", "suspend", "reinstate", "revoke", "authorization_batch", "show_transaction"),
@@ -51,7 +53,9 @@ DOCUMENTS = {
 DESCRIPTION = (
     "The operations of a node that a national clearance system needs, for generated clients. "
     "`/v1/openapi.json` describes the whole API. In a request, omit a `nullable` field that has no value: "
-    "do not send null. Responses may gain fields, and their strings may gain values."
+    "do not send null. Responses may gain fields, and their strings may gain values. "
+    "A response that may be incomplete has the header `Precinto-May-Lack`, which names the causes. "
+    "The examples come from Brazil's node in the sample network, whose data is synthetic."
 )
 COMMITTED = "A transaction is done only if its `status` is `committed`. Otherwise poll `showTransaction`."
 # The ways in which a description states a default.
@@ -274,9 +278,24 @@ def operation(source: Json, definitions: Json, types: Types) -> Json:
     return result
 
 
+def add_example(operation: Json, example: Json) -> None:
+    """Adds an example to the parameters, the request body and the response with status 200.
+
+    OpenAPI 3.0 ignores the siblings of `$ref`, so each value is beside its schema, not inside it.
+    """
+    parameters = {it["name"]: it for it in operation["parameters"]}
+    for name, value in example.get("parameters", {}).items():
+        parameters[name]["example"] = value
+    if "request" in example:
+        operation["requestBody"]["content"]["application/json"]["example"] = example["request"]
+    if "response" in example:
+        operation["responses"]["200"]["content"]["application/json"]["example"] = example["response"]
+
+
 def derive() -> str:
     """Returns the text of the document."""
     source = read("openapi.json")
+    examples = read(EXAMPLES)
     types = Types()
     found = {
         it["operationId"]: (path, method, it)
@@ -287,7 +306,10 @@ def derive() -> str:
     for path, method, it in (found[name] for name in OPERATIONS):
         converted = operation(it, source["components"]["schemas"], types)
         if (method == "get" and path != "/v1/status") or it["operationId"] in POSTED_QUERIES:
-            converted["parameters"].append(MAX_AGE)
+            converted["parameters"].append(dict(MAX_AGE))
+        if converted["operationId"] not in examples:
+            raise ValueError(f"{converted['operationId']} has no example: add one to schemas/{EXAMPLES}")
+        add_example(converted, examples[converted["operationId"]])
         paths.setdefault(path.replace("{type}", "control-result"), {})[method] = converted
     info = source["info"] | {"title": "Precinto integration API", "description": DESCRIPTION}
     document = {

@@ -119,7 +119,8 @@ class Document(unittest.TestCase):
 
     def test_an_operation_has_one_kind_of_result(self) -> None:
         for name, operation in OPERATIONS.items():
-            results = [it["content"] for status, it in operation["responses"].items() if status != "default"]
+            contents = [it["content"] for status, it in operation["responses"].items() if status != "default"]
+            results = [{media: it["schema"] for media, it in content.items()} for content in contents]
             self.assertTrue(all(len(it) == 1 and it == results[0] for it in results), name)
 
     def test_writes_wait_and_take_a_key(self) -> None:

@@ -1,4 +1,4 @@
-"""The commands of the manual and of `--help` work on real networks."""
+"""The commands of the manual and of `--help`, and the examples of the HTTP API, work on real networks."""
 
 import json
 import os
@@ -10,6 +10,7 @@ from contextlib import closing
 
 import pytest
 
+import api_examples
 import integrator_pages
 from network import NODES, PROGRAM, ROOT, TARGET, new_address
 from transcript import Terminal, commands, match
@@ -69,6 +70,8 @@ def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
         for command, shown in steps:
             terminal.run(command.replace("curl ", "curl --fail "), shown if shows_output else None)
         if page == "README.md":
+            # The examples need the README's active model, and an operator that API.md then suspends.
+            api_examples.replay(f"http://{ADDRESS}:8702", tmp_path / "network/nodes/2/tokens")
             integrator_pages.run_on_samples(terminal)
         if page == "docs/using/AEO.md":
             run_the_examples_of_the_help(terminal)
