@@ -60,6 +60,7 @@ scenarios! {
     leader_crash
     leader_disk_hangs
     leader_disk_slow
+    leader_registered_later
     leader_was_learner
     learner_not_in_quorum
     learner_not_in_read_quorum
