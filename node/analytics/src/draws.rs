@@ -305,7 +305,7 @@ impl Draws {
             0 if self.unchecked.is_empty() => return None,
             0 => "If they were not, the figures hold only for the declarations that were left."
                 .into(),
-            count => format!("The test leaves the {count} random controls out."),
+            count => format!("The {count} random controls therefore do not count as random."),
         };
         let message = format!(
             "The node cannot check that the random controls were drawn before the selections of \
@@ -331,7 +331,8 @@ impl Draws {
         if count == 0 {
             let message = format!(
                 "{} controls with a reason such as risk-rule are left out. A model scores them as \
-                 it would score its own selections, so they cannot test any model fairly.",
+                 it would score its own selections, so they cannot test any model fairly. Make \
+                 more random controls.",
                 self.presumed.len()
             );
             return (!self.presumed.is_empty())

@@ -37,6 +37,7 @@
 #![forbid(unsafe_code)]
 
 mod assignment;
+mod calibration;
 mod candidate;
 pub mod card;
 mod cases;

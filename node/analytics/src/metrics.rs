@@ -127,23 +127,39 @@ pub(crate) fn estimate_metrics(ranking: &Ranking, baseline: Option<&Ranking>) ->
         }
         resamples.extend(values(&weights));
     }
-    let estimate = |index: usize| {
+    let findings = ranking.cases.iter().filter(|(_, label)| *label).count() as f64;
+    let estimate = |index: usize, trials: f64| {
         let mut sorted: Vec<f64> = resamples.iter().map(|values| values[index]).collect();
         sorted.sort_by(f64::total_cmp);
         // A fortieth is 2.5 %, the share of each tail outside the 95 % interval.
-        let [low, high] =
+        let mut interval =
             [RESAMPLES / 40 - 1, RESAMPLES - RESAMPLES / 40].map(|index| sorted[index]);
+        if baseline.is_none() {
+            interval = widen_at_extremes(interval, trials);
+        }
+        let [low, high] = interval;
         Estimate { value: Figure(observed[index]), low: Figure(low), high: Figure(high) }
     };
-    let budget = |(index, percent)| Budget {
+    let budget = |(index, percent): (usize, u8)| Budget {
         percent,
-        precision: estimate(1 + 2 * index),
-        recall: estimate(2 + 2 * index),
+        precision: estimate(1 + 2 * index, count as f64 * f64::from(percent) / 100.0),
+        recall: estimate(2 + 2 * index, findings),
     };
     Some(Metrics {
-        auc: estimate(0),
+        auc: estimate(0, findings.min(count as f64 - findings)),
         budgets: BUDGET_PERCENTS.into_iter().enumerate().map(budget).collect(),
     })
+}
+
+/// If all `trials` of a share have the same outcome, so has every resample, and the interval would
+/// claim certainty. Returns the exact binomial (Clopper-Pearson) interval in that case.
+fn widen_at_extremes([low, high]: [f64; 2], trials: f64) -> [f64; 2] {
+    const ROUNDING_ERROR: f64 = 1e-9;
+    let bound = 0.025_f64.powf(trials.recip());
+    [
+        if low > 1.0 - ROUNDING_ERROR { bound } else { low },
+        if high < ROUNDING_ERROR { 1.0 - bound } else { high },
+    ]
 }
 
 /// Returns the next SplitMix64 random number. The generator is defined here so that every release
@@ -177,6 +193,17 @@ mod tests {
         let random = Ranking::new((0..200).map(|at| (0.0, at < 20))).curve();
         assert_eq!((random.auc(), random.precision_and_recall_at(5)), (Some(0.5), (0.1, 0.05)));
         assert_eq!(estimate_metrics(&Ranking::new([(0.3, true); 4].into_iter()), None), None);
+    }
+
+    #[test]
+    fn few_cases_with_one_outcome_give_no_certainty() {
+        let metrics = |sign: f64| {
+            let cases = (0..200).map(|at| (sign * f64::from(at), at >= 100));
+            estimate_metrics(&Ranking::new(cases), None).unwrap()
+        };
+        let precision = |sign| metrics(sign).at_percent(5).unwrap().precision.to_string();
+        assert_eq!([1.0, -1.0].map(precision), ["1.00 (0.69 to 1.00)", "0.00 (0.00 to 0.31)"]);
+        assert_eq!(metrics(1.0).auc.to_string(), "1.00 (0.96 to 1.00)");
     }
 
     #[test]

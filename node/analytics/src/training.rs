@@ -5,7 +5,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
 
 use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
@@ -16,8 +16,8 @@ use crate::{
     card::Calibration,
     cases::cases,
     fields::FieldPresence,
-    label::{Check, Selection},
-    model::{Example, logistic},
+    label::Check,
+    model::Example,
     rates::Rates,
     sampling::{Strata, oldest_to_skip},
     threat::{HEAD_COUNT, OVERALL},
@@ -103,12 +103,12 @@ pub struct Row<'a> {
 /// A case that is in the training sample.
 pub(crate) struct SampledCase {
     /// Index of the first control among the inputs.
-    input_index: usize,
+    pub(crate) input_index: usize,
     pub(crate) case: ControlResult,
     /// The number of cases that this case represents.
-    weight: f64,
+    pub(crate) weight: f64,
     /// The features of the lines for the overall head, then for each of the set's threats.
-    features: Vec<Features>,
+    pub(crate) features: Vec<Features>,
 }
 
 /// The labelled results that a member trains on, with their features.
@@ -140,6 +140,8 @@ pub struct TrainingSet {
     pub(crate) window: Window,
     /// Built-in models that have selected controls, for the check of the [draw](crate::draws).
     pub(crate) selectors: Vec<Candidate>,
+    /// The input indices of the sampled random controls that fail that check.
+    pub(crate) unfair_draws: OnceLock<BTreeSet<usize>>,
 }
 
 impl TrainingSet {
@@ -205,6 +207,7 @@ impl TrainingSet {
             findings_only,
             window: Window::All,
             selectors: Vec::new(),
+            unfair_draws: OnceLock::new(),
         };
         let features = set.features_in_time_order();
         set.sample
@@ -233,7 +236,7 @@ impl TrainingSet {
     /// test needs their scores to check the random controls, which may not have stored them.
     #[must_use]
     pub fn with_selectors(self, selectors: Vec<Candidate>) -> TrainingSet {
-        TrainingSet { selectors, ..self }
+        TrainingSet { selectors, unfair_draws: OnceLock::new(), ..self }
     }
 
     /// Returns all cases, each with its first control.
@@ -316,7 +319,7 @@ impl TrainingSet {
         self.test_start.is_some_and(|(from_ms, _)| result.known_ms >= from_ms)
     }
 
-    fn part(&self, part: Part) -> impl Iterator<Item = &SampledCase> {
+    pub(crate) fn part(&self, part: Part) -> impl Iterator<Item = &SampledCase> {
         self.sample.iter().filter(move |it| part == Part::All || !self.is_holdout(&it.case))
     }
 
@@ -360,59 +363,10 @@ impl TrainingSet {
         Ok((model, calibration))
     }
 
-    /// Calibrates the model on the member's random examinations of goods: shifts the log-odds until
-    /// the mean score of these examinations equals their hit rate. Does nothing and returns `None`
-    /// if either outcome is too rare.
-    pub(crate) fn calibrate(&self, model: &mut Model, part: Part) -> Option<Calibration> {
-        let head = &model.overall;
-        let random_cases = self.part(part).filter(|SampledCase { case, .. }| {
-            *case.member == *self.member
-                && (&case.selection, case.check) == (&Selection::Random, Check::Goods)
-        });
-        let score_case = |sampled: &'_ SampledCase| {
-            let lines = sampled.features[..sampled.case.consignment.lines.len()].iter();
-            let log_odds = lines.map(|line| head.log_odds(line)).fold(f64::MIN, f64::max);
-            CalibrationCase {
-                log_odds,
-                has_finding: sampled.case.has_finding(OVERALL),
-                weight: sampled.weight,
-            }
-        };
-        let cases: Vec<CalibrationCase> = random_cases.map(score_case).collect();
-        let weighted_findings: f64 =
-            cases.iter().filter(|it| it.has_finding).map(|it| it.weight).sum();
-        let controls = cases.len() as u64;
-        let findings = cases.iter().filter(|it| it.has_finding).count() as u64;
-        if findings.min(controls - findings) < FEW_RANDOM_FINDINGS {
-            return None;
-        }
-        // Find the shift by bisection.
-        let mut low = -8.0;
-        let mut high = 8.0;
-        for _ in 0..30 {
-            let shift = f64::midpoint(low, high);
-            let expected: f64 =
-                cases.iter().map(|case| case.weight * logistic(case.log_odds + shift)).sum();
-            *(if expected < weighted_findings { &mut low } else { &mut high }) = shift;
-        }
-        let shift = low;
-        let threats = model.threats.iter_mut().map(|(_, head)| head);
-        threats.chain([&mut model.overall]).for_each(|head| head.0.base_score += shift);
-        Some(Calibration { controls, findings })
-    }
-
     /// Returns the records for the training manifest.
     pub fn records(&self) -> Vec<TrainingRecord> {
         self.inputs.iter().map(|it| it.record.clone()).collect()
     }
-}
-
-/// A random control on which a model is calibrated.
-struct CalibrationCase {
-    /// The log-odds of the riskiest line.
-    log_odds: f64,
-    has_finding: bool,
-    weight: f64,
 }
 
 /// Statistics of all cases of a training set, before sampling.

@@ -321,6 +321,12 @@ impl Judgement {
                     recent.findings
                 ),
             };
+            let unfair_draws = cases.iter().filter(|(case, _)| case.is_unfair_draw()).count();
+            if unfair_draws > 0 {
+                summary += &format!(
+                    " {unfair_draws} random controls do not count, because they may come only from the declarations that a model had left."
+                );
+            }
             let mut results = cases.iter().filter_map(|(case, _)| case.result);
             if results.any(|it| it.selection.is_by_model()) {
                 summary += " While a model selects controls, the verdict rests on the random controls and on the hit rate of those selections.";

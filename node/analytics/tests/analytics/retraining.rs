@@ -264,13 +264,15 @@ fn a_card_has_no_figures_at_the_border_from_a_draw_among_the_rest() {
     let mut administration = Administration::new(scenario, 1);
     let old = administration.train("risk/1", None);
     administration.work(&old, 100);
-    let Card { evaluation, thresholds, warnings, .. } =
+    let Card { evaluation, thresholds, warnings, calibration, .. } =
         administration.train("risk/2", Some(&old)).card;
     let evaluation = evaluation.unwrap();
     let random = evaluation.random.as_ref().unwrap();
     assert!(random.left_out > 300 && random.cases == 0, "{random:?}");
     assert_eq!((evaluation.fair_metrics(), thresholds.unwrap().budgets), (None, vec![]));
     assert_eq!(codes(warnings), ["random-among-the-rest"]);
+    // Only the random controls from before the model's use calibrate the scores.
+    assert_eq!(calibration.unwrap().controls, old.card.calibration.unwrap().controls);
     // The verdict on an older model also needs the scores of the model in use.
     let unused = Trained {
         card: Card { reference: "unused/1".into(), ..old.card.clone() },

@@ -1,8 +1,11 @@
 //! Formats a model card as text and tables, for the terminal and for the HTML report.
 
-use precinto_analytics::card::{
-    Calibration, Card, Data, Estimate, Evaluation, Method, RandomControls, Recovered, ThreatCard,
-    Threshold, Thresholds, Warning,
+use precinto_analytics::{
+    UNCHECKED_DRAW,
+    card::{
+        Calibration, Card, Data, Estimate, Evaluation, Method, RandomControls, Recovered,
+        ThreatCard, Threshold, Thresholds, Warning,
+    },
 };
 
 use super::registry::RegisteredModel;
@@ -44,7 +47,8 @@ pub(super) fn print(card: &Card, status: &str) {
         if card.conclusive_evaluation().is_none() {
             output::line(format_args!("\n{INCONCLUSIVE_TEST}"));
         }
-        random_control_summary(evaluation).inspect(|it| output::line(format_args!("\n{it}")));
+        random_control_summary(evaluation, &card.warnings)
+            .inspect(|it| output::line(format_args!("\n{it}")));
         output::line(format_args!("\n{}", describe_test_cases(evaluation)));
         output::table(&method_table(evaluation, BUDGET_PERCENT));
         describe_pooling_gain(evaluation).inspect(|gain| output::line(format_args!("{gain}")));
@@ -178,7 +182,10 @@ pub(super) fn selection_bias(data: &Data) -> String {
 }
 
 /// Describes the model's performance on random controls; `None` if the card has no such metrics.
-pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> {
+pub(super) fn random_control_summary(
+    evaluation: &Evaluation,
+    warnings: &[Warning],
+) -> Option<String> {
     let RandomControls { cases, findings, left_out, mean_score, metrics } =
         evaluation.random.as_ref()?;
     let test_description = format!(
@@ -190,6 +197,9 @@ pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> 
             "The accuracy at the border is unknown. {left_out} random controls seem to be drawn only from the declarations \
              that a model left."
         ),
+        None if *cases == 0 && warnings.iter().any(|it| it.code == UNCHECKED_DRAW) => {
+            "The accuracy at the border is unknown. The node cannot check how the random controls were drawn.".into()
+        }
         None => format!(
             "The accuracy at the border is unknown. There are too few random controls: {test_description}."
         ),

@@ -210,7 +210,8 @@ fn print_details(review: &Review, model: &ReviewedModel) {
     holdout_note(model).inspect(|it| output::line(format_args!("{it}")));
     if let Some(evaluation) = &model.evaluation {
         output::table(&card::method_table(evaluation, BUDGET_PERCENT));
-        card::random_control_summary(evaluation).inspect(|it| output::line(format_args!("{it}")));
+        card::random_control_summary(evaluation, &review.warnings)
+            .inspect(|it| output::line(format_args!("{it}")));
         if let Some(money) = &evaluation.money {
             output::line(format_args!("\n{}", card::recovered_duties_heading(money)));
             output::table(&card::recovered_duties_table(money));

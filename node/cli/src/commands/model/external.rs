@@ -229,7 +229,8 @@ pub(super) fn print(card: &ExternalCard, status: &str) {
     describe_test(card).inspect(|it| output::line(format_args!("\n{it}")));
     if let Some(evaluation) = &card.evaluation {
         output::table(&method_table(evaluation, BUDGET_PERCENT));
-        random_control_summary(evaluation).inspect(|it| output::line(format_args!("{it}")));
+        random_control_summary(evaluation, &card.warnings)
+            .inspect(|it| output::line(format_args!("{it}")));
     }
     super::card::print_warnings(&card.warnings);
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use maud::{DOCTYPE, Html, html};
-use precinto_analytics::card::{Card, Evaluation, Segment};
+use precinto_analytics::card::{Card, Evaluation, Segment, Warning};
 
 use super::{card, plots, show::Lifecycle, write_file};
 use crate::output::{self, Table};
@@ -47,7 +47,7 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Html {
                 @if let Some(assessment) = lifecycle.and_then(|it| it.health.as_ref()?.since_training.as_ref()) {
                     p { strong { "Since training: " } (assessment.summary) }
                 }
-                @if let Some(evaluation) = &card.evaluation { (evaluation_section(evaluation)) }
+                @if let Some(evaluation) = &card.evaluation { (evaluation_section(evaluation, &card.warnings)) }
                 @if !card.threats.is_empty() {
                     h2 { "Threats" }
                     p { (card::THREATS_INTRODUCTION) }
@@ -89,12 +89,12 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Html {
     }
 }
 
-fn evaluation_section(evaluation: &Evaluation) -> Html {
+fn evaluation_section(evaluation: &Evaluation, warnings: &[Warning]) -> Html {
     let segments = evaluation.segments.iter();
     let (origins, other_segments): (Vec<_>, Vec<_>) = segments.partition(|it| it.origin.is_some());
     html! {
         h2 { "Performance" }
-        @if let Some(random_summary) = card::random_control_summary(evaluation) { p.lead { (random_summary) } }
+        @if let Some(random_summary) = card::random_control_summary(evaluation, warnings) { p.lead { (random_summary) } }
         @if let Some(gain) = card::describe_pooling_gain(evaluation) { p { (gain) } }
         (plots::gain_curves(evaluation))
         p {
