@@ -12,7 +12,11 @@ use precinto_protocol::records::RecordId;
 use precinto_records::{Facts, RecordType};
 use tokio::time::sleep;
 
-use super::{Analytics, evaluations::RatesVersion, models::EvaluableModel};
+use super::{
+    Analytics,
+    evaluations::{RatesVersion, Registry},
+    models::EvaluableModel,
+};
 use crate::node::{
     owner,
     services::{exchange::Exchange, ledger_state::LedgerState},
@@ -51,13 +55,10 @@ impl Analytics {
     pub(super) async fn watch_approved(self: Arc<Self>) {
         loop {
             sleep(INTERVAL).await;
-            let exchange = self.exchange.clone();
             // The ledger cannot be read while the node starts or stops.
-            let Ok(ids) = owner::blocking(move || approved_models(&exchange)).await else {
-                continue;
-            };
+            let Ok(registry) = self.refresh_registry().await else { continue };
             let mut conditions = BTreeMap::new();
-            for id in ids {
+            for (id, _) in registry.into_iter().filter(|(_, status)| status == "approved") {
                 let mut condition = self.approved.lock().get(&id).cloned().unwrap_or_default();
                 if let Err(error) = self.update_condition(id, &mut condition).await
                     && !error.retryable
@@ -69,6 +70,14 @@ impl Analytics {
             }
             *self.approved.lock() = conditions;
         }
+    }
+
+    /// Reads the member's models, and passes them to the evaluations.
+    pub(super) async fn refresh_registry(&self) -> Result<Registry, NodeError> {
+        let exchange = self.exchange.clone();
+        let registry = owner::blocking(move || read_registry(&exchange)).await?;
+        self.evaluations.note_registry(&registry);
+        Ok(registry)
     }
 
     async fn update_condition(
@@ -91,17 +100,17 @@ impl Analytics {
     }
 }
 
-fn approved_models(exchange: &Exchange) -> Result<Vec<RecordId>, NodeError> {
-    let mut ids = Vec::new();
+fn read_registry(exchange: &Exchange) -> Result<Registry, NodeError> {
+    let mut registry = Vec::new();
     LedgerState::newest(&exchange.ledger)?.each_record(
         RecordType::Model,
         &exchange.member,
         |it| {
-            if matches!(&it.facts, Facts::Model(facts) if facts.status.name_in(&it) == "approved") {
-                ids.push(it.id);
+            if let Facts::Model(facts) = &it.facts {
+                registry.push((it.id, facts.status.name_in(&it).to_string()));
             }
             Ok(())
         },
     )?;
-    Ok(ids)
+    Ok(registry)
 }

@@ -13,7 +13,7 @@ use std::{
 use parking_lot::Mutex;
 use precinto_analytics::{Period, References, Review, Window};
 use precinto_ports::{NodeError, codes};
-use precinto_protocol::hash::Hash;
+use precinto_protocol::{hash::Hash, records::RecordId};
 use tokio::{
     sync::{Notify, watch},
     time::timeout,
@@ -132,8 +132,13 @@ struct Entry {
     required_changes: Option<(u64, u64)>,
 }
 
+/// The member's registered models, each with its status.
+pub(super) type Registry = Vec<(RecordId, String)>;
+
 #[derive(Default)]
 pub(super) struct Evaluations {
+    /// The last known registry, and the time at which a change of it was last noticed.
+    registry: Mutex<(Option<Registry>, Option<Instant>)>,
     /// One entry per query. Queued queries appear in the order in which they were requested.
     entries: Mutex<VecDeque<Entry>>,
     queued: Notify,
@@ -157,6 +162,15 @@ impl Evaluation {
 }
 
 impl Evaluations {
+    /// Outdates all evaluations if the registry has changed. An evaluation checks the draw of the
+    /// random controls with the scores of other registered models.
+    pub(super) fn note_registry(&self, registry: &Registry) {
+        let (known, changed_at) = &mut *self.registry.lock();
+        if known.replace(registry.clone()).is_some_and(|it| it != *registry) {
+            *changed_at = Some(Instant::now());
+        }
+    }
+
     /// Returns the latest outcome, and queues an evaluation if that outcome is too old for
     /// `freshness`.
     pub(super) fn latest_or_enqueue(
@@ -166,6 +180,7 @@ impl Evaluations {
         current_version: &RatesVersion,
     ) -> LatestOutcome {
         let key = job.key();
+        let registry_changed_at = self.registry.lock().1;
         let mut entries = self.entries.lock();
         let queued_count = entries.iter().filter(|it| it.pending_job.is_some()).count();
         let index = entries.iter().position(|it| it.key == key).unwrap_or_else(|| {
@@ -206,6 +221,10 @@ impl Evaluations {
                 earlier_requirement.unwrap_or((current_version.id, current_version.changes)),
             );
         }
+        is_current &= entry
+            .last_evaluation
+            .as_ref()
+            .is_some_and(|it| Some(it.finished_at - it.duration) >= registry_changed_at);
         let is_too_recent_to_repeat = |evaluation: &Evaluation| {
             evaluation.finished_at.elapsed() < MIN_PAUSE.max(evaluation.duration * PAUSE_FACTOR)
         };
@@ -269,12 +288,10 @@ impl Evaluations {
     ) {
         let key = job.key();
         if let Some(entry) = self.entries.lock().iter_mut().find(|it| it.key == key) {
-            entry.last_evaluation = Some(Evaluation {
-                outcome,
-                rates_version,
-                finished_at: Instant::now(),
-                duration: started.elapsed(),
-            });
+            let finished_at = Instant::now();
+            let duration = finished_at - started;
+            entry.last_evaluation =
+                Some(Evaluation { outcome, rates_version, finished_at, duration });
             entry.pending_job = None;
         }
         self.finished.send_replace(());

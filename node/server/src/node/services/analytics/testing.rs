@@ -210,6 +210,7 @@ impl Analytics {
         }
         let period = Period { from: query.from, until: query.until };
         let job = EvaluationJob { models, period, scores };
+        self.refresh_registry().await?;
         let rates_version = RatesVersion::of(&*self.current_rates(job.window()).await?);
         let latest = self.evaluations.wait_for_current(
             &job,
