@@ -245,11 +245,12 @@ impl Housekeeping {
         let detail = (!offline.is_empty())
             .then(|| format!("this node cannot reach {}", describe_nodes(&self.nodes, &offline)));
         problems.set_with_grace(Code::PeerOffline, detail, PEER_OFFLINE_GRACE);
-        let [missing, damaged] =
-            ["missing", "damaged"].map(|kind| vault_defects.with_label_values(&[kind]).get());
+        let [missing, damaged, unreadable] = ["missing", "damaged", "unreadable"]
+            .map(|kind| vault_defects.with_label_values(&[kind]).get());
         let detail = (missing + damaged > 0).then(|| {
             format!("own records that are missing: {missing}; damaged records and files: {damaged}")
         });
+        let detail = detail.or((unreadable > 0).then(|| "a table of the vault is damaged".into()));
         problems.set(Code::Vault, detail);
         let silent_witnesses = Some(witnesses_missing.get()).filter(|it| *it > 0);
         problems.set_with_grace(

@@ -62,7 +62,11 @@ impl Status {
         loading.set_part(waiting, None);
         let mut known_partners: BTreeSet<MemberId> = BTreeSet::new();
         loop {
-            match self.read().await {
+            let status = self.read().await;
+            let is_damaged = status.as_ref().is_err_and(|it| it.code == codes::VAULT_DAMAGED);
+            let unreadable = self.exchange.metrics.vault_defects.with_label_values(&["unreadable"]);
+            unreadable.set(is_damaged.into());
+            match status {
                 Ok(ExchangeStatus { mut partners, .. }) => {
                     // Set a removed member's gauges to zero. Otherwise their alerts would never
                     // end.
