@@ -132,6 +132,7 @@ story("an administrator manages an account, its token and a webhook", async ({ o
       status = 410;
       await press(row, "Send a test");
       await see(row, /Status 410 after/);
+      await see(row, /\(test\)/);
       assert.match(signed, /^test-.*"test":true/);
       await see(row, "Delivered");
       await inspect(page, "admin-webhooks");

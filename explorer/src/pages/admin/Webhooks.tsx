@@ -57,7 +57,17 @@ export function Webhooks(): ReactElement {
             rowKey={(it) => it.id}
             empty={t("noWebhooks")}
             columns={[
-              { title: t("url"), cell: (it) => <b className={css.url}>{it.url}</b> },
+              {
+                title: t("url"),
+                cell: (it) => (
+                  <>
+                    <b className={css.url}>{it.url}</b>
+                    <div>
+                      <code>{it.id}</code>
+                    </div>
+                  </>
+                ),
+              },
               { title: t("events"), cell: (it) => <Events webhook={it} /> },
               { title: t("topics"), cell: (it) => (it.topics.length > 0 ? it.topics.join(" ") : c("all")) },
               { title: c("status"), cell: (it) => <DeliveryStatus webhook={it} /> },
@@ -146,10 +156,10 @@ function LastAttempt({ webhook: { attempts } }: { webhook: Webhook }): ReactElem
   const t = useText("admin");
   const attempt = attempts?.at(0);
   if (!attempt) return null;
-  const { time_ms, status, duration_ms: duration } = attempt;
+  const { time_ms, status, duration_ms: duration, test: isTest } = attempt;
   return (
     <>
-      <Time at={time_ms} />
+      <Time at={time_ms} /> {isTest && t("wasTest")}
       <br />
       <small role="status">{status ? t("attemptStatus", { status, duration }) : t("noResponse", { duration })}</small>
     </>
