@@ -219,7 +219,9 @@ impl StateFeed {
             let awaited = awaited.unwrap_or_default();
             let cause = describe_wait(&awaited, &missed);
             if !page.cursor.is_synced {
-                self.waits.lock().set(selection_hash, cause.clone(), Instant::now().into_std());
+                // Arriving decisions change `selection_hash`, and must still end the wait.
+                let wait_key = self.cursor_hasher.hash_one(fingerprint(selection));
+                self.waits.lock().set(wait_key, cause.clone(), Instant::now().into_std());
             }
             // The decisions that have arrived may change the selection, so they end this request.
             let has_new_decisions = page.lacks_decisions && self.siblings.missed().is_empty();

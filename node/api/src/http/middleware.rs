@@ -40,7 +40,7 @@ use crate::{
 };
 
 /// Records metrics and a log line for each request. Also sets the default body limit and the common
-/// response headers.
+/// response headers, and delays a request that arrives just after a freeze of the node.
 ///
 /// The headers forbid caching, because a response depends on the time and the account. They also
 /// forbid browsers to guess the media type. No CORS headers are sent.
@@ -59,6 +59,8 @@ pub(crate) async fn observe(
     DefaultBodyLimit::max(MAX_BODY_BYTES).apply(&mut request);
     let started_at = Instant::now();
     let cut_off_at_start = state.node.cut_off();
+    state.account_siblings().await_changes_after_freeze().await;
+    state.siblings.await_changes_after_freeze().await;
     let mut response = next.run(request).instrument(span.clone()).await;
     let headers = response.headers_mut();
     headers.insert(X_REQUEST_ID, id_header);

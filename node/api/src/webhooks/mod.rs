@@ -128,7 +128,7 @@ impl Webhooks {
             topics,
             received,
             feed,
-            secret: signature::new_secret(),
+            secret: signature::next_secret("", request),
             previous: None,
             created_ms: now_ms(),
             cursor: from.unwrap_or_else(|| self.0.event_source(received).end_cursor()),
@@ -157,7 +157,7 @@ impl Webhooks {
         overlap_ms: u64,
         request: Option<KeyedRequest>,
     ) -> Result<(String, u64), ApiError> {
-        Ok(self.0.store().rotate_secret(id, &signature::new_secret(), overlap_ms, request)?)
+        Ok(self.0.store().rotate_secret(id, overlap_ms, request)?)
     }
 
     /// Sends one signed delivery without events or items. The outcome changes nothing.

@@ -85,7 +85,7 @@ impl Receivers {
         let requested_pause = response.as_ref().ok().and_then(retry_after);
         let status = response.as_ref().ok().map(|it| it.status().as_u16());
         // Omit the URL, which might hold a secret of the receiver.
-        let problem = response.err().map(|error| error_with_causes(&error.without_url()));
+        let problem = response.err().map(|error| root_cause(&error.without_url()));
         let attempt = WebhookAttempt { time_ms, status, problem, duration_ms, test: *is_test };
         let mut attempts = self.attempts.lock();
         let attempts = attempts.entry(webhook.id.clone()).or_default();
@@ -115,13 +115,11 @@ fn retry_after(response: &Response) -> Option<Duration> {
     Some(pause.min(LONGEST_REQUESTED_PAUSE))
 }
 
-/// Formats an error with all its causes. The useful one, such as "connection refused", is the last.
-fn error_with_causes(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        text = format!("{text}: {error}");
-        cause = error.source();
+/// Returns an error's innermost cause, such as "connection refused". The outer ones name only the
+/// layers of the HTTP client.
+fn root_cause(mut error: &dyn std::error::Error) -> String {
+    while let Some(cause) = error.source() {
+        error = cause;
     }
-    text
+    error.to_string()
 }

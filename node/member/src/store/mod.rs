@@ -21,6 +21,7 @@
 //! * A deletion removes the key and the value from the disk. Only a hash of the key remains.
 //! * Each channel has its own store. Only the store of `main` has accounts.
 
+mod absence;
 mod files;
 mod migration;
 mod profile;

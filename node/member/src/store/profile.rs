@@ -198,10 +198,10 @@ impl Siblings {
             if self.is_outdated(node) {
                 differences.push(format!("node {node} runs release 0.5 or earlier, so it shares no accounts, revocations or safeguards"));
             } else if self.is_unreachable(node) {
-                differences.push(format!("node {node} exchanges no updates with this node, so either may lack the other's latest decisions"));
+                differences.push(format!("node {node} cannot be reached, so the two nodes may lack each other's latest decisions"));
             }
             if self.has_profile(node) && !self.is_outdated(node) && !self.has_present_format(node) {
-                differences.push(format!("node {node} runs release 0.6, so the later of two conflicting changes of an account wins, even if it gives more access"));
+                differences.push(format!("node {node} runs release 0.6, so a conflicting change can enable a disabled account or restore its roles: upgrade that node, and check `precinto user list`"));
             }
             if let Some(names) = self.unequal_settings(node).filter(|it| !it.is_empty()) {
                 differences.push(format!("node {node} has other values for {}", names.join(", ")));

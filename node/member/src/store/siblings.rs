@@ -29,12 +29,6 @@ const CONFIRMATION_WAIT: Duration = Duration::from_secs(2);
 /// over its work, such as the delivery of its webhooks.
 const TAKEOVER_AFTER: Duration = Duration::from_secs(30);
 
-/// A longer time between two reports of the ledger's state means that this process was frozen.
-const FROZEN_AFTER: Duration = Duration::from_secs(5);
-
-/// Siblings exchange an update every second. After a longer silence, updates may have been lost.
-const SILENT_AFTER: Duration = Duration::from_secs(3);
-
 /// The replication of one channel's [`MemberStore`]. Clones share the same state.
 #[derive(Clone)]
 pub struct Siblings {
@@ -64,10 +58,10 @@ pub(super) struct State {
     pub(super) is_ready: bool,
     /// The siblings whose changes this node has yet to request since its start.
     pub(super) awaited: BTreeSet<NodeId>,
-    /// The time of the last call of [`Siblings::set_nodes`].
-    pub(super) reported_at: Option<Instant>,
-    /// The last time at which this node was cut off or frozen.
-    pub(super) absent_at: Option<Instant>,
+    /// The last time at which this process was seen running; `None` unless it watches for freezes.
+    pub(super) running_at: Option<Instant>,
+    /// The end of the last freeze in which this node may have missed decisions.
+    pub(super) woke_at: Option<Instant>,
 }
 
 /// The progress of the replication with one sibling.
@@ -83,6 +77,9 @@ pub(super) struct Link {
     pub(super) failed: Option<u64>,
     /// The last time at which this node had all of the sibling's entries.
     pub(super) complete_at: Option<Instant>,
+    /// The last time at which this node was [absent](super::absence), unless the sibling has
+    /// replied since.
+    pub(super) doubted_at: Option<Instant>,
     /// The last time at which the sibling reported being up to date with the ledger. Initially, the
     /// time at which the link was created.
     pub(super) ready_at: Instant,
@@ -122,6 +119,7 @@ impl Siblings {
             confirmed: 0,
             failed: None,
             complete_at: None,
+            doubted_at: None,
             ready_at: Instant::now(),
         };
         self.state.send_modify(|state| {
@@ -136,11 +134,8 @@ impl Siblings {
                 .retain(|node| !retired.contains(node) && (!is_ready || active.contains(node)));
             state.retired = retired;
             state.is_ready = is_ready;
-            let now = Instant::now();
-            let was_frozen =
-                state.reported_at.replace(now).is_some_and(|it| now - it > FROZEN_AFTER);
-            if was_frozen || !is_ready {
-                state.absent_at = Some(now);
+            if !is_ready {
+                state.note_cut_off();
             }
         });
     }
@@ -154,20 +149,6 @@ impl Siblings {
     pub fn unreached(&self) -> Vec<NodeId> {
         let state = self.state.borrow();
         state.links.iter().filter(|(_, it)| it.complete_at.is_none()).map(|(id, _)| *id).collect()
-    }
-
-    /// Returns the siblings whose decisions this node may have missed: it has not reached them
-    /// since its start, or since it was cut off or frozen. A sibling that fails while this node
-    /// keeps running is not among them, because it had passed on every decision that it confirmed.
-    pub fn missed(&self) -> Vec<NodeId> {
-        let state = self.state.borrow();
-        let is_missed = |link: &Link| {
-            link.complete_at.is_none_or(|it| state.absent_at > Some(it + SILENT_AFTER))
-        };
-        let mut nodes = state.awaited.clone();
-        nodes.extend(state.links.iter().filter(|(_, link)| is_missed(link)).map(|(id, _)| *id));
-        drop(state);
-        nodes.into_iter().filter(|node| !self.is_outdated(*node)).collect()
     }
 
     /// Whether a node of the member is retired.

@@ -78,6 +78,25 @@ impl Siblings {
     /// # Errors
     /// If the sender is no active sibling, the update is malformed, or it cannot be stored.
     pub fn receive(&self, sender: NodeId, update: &[u8]) -> Result<bool, UpdateError> {
+        self.apply(sender, update, None)
+    }
+
+    /// Like [`Siblings::receive`], for the reply to a request that this node sent at `asked_at`.
+    pub fn receive_reply(
+        &self,
+        sender: NodeId,
+        update: &[u8],
+        asked_at: Instant,
+    ) -> Result<bool, UpdateError> {
+        self.apply(sender, update, Some(asked_at))
+    }
+
+    fn apply(
+        &self,
+        sender: NodeId,
+        update: &[u8],
+        asked_at: Option<Instant>,
+    ) -> Result<bool, UpdateError> {
         if !self.active().contains(&sender) {
             return Err("the sender is not an active node of this member".into());
         }
@@ -126,6 +145,7 @@ impl Siblings {
             }
             if is_contiguous && is_last {
                 link.complete_at = Some(Instant::now());
+                link.doubted_at.take_if(|it| asked_at >= Some(*it));
                 state.awaited.remove(&sender);
                 are_in_sync = link.confirmed >= self.store.sequence();
             }

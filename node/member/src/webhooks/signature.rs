@@ -4,16 +4,28 @@
 
 use base64ct::{Base64, Encoding};
 use hmac::{Hmac, KeyInit, Mac};
+use precinto_protocol::hash::tagged;
 use sha2::Sha256;
 
-use crate::accounts::random_bytes;
+use crate::{accounts::random_bytes, store::KeyedRequest};
 
 /// The prefix of a secret's text encoding.
 const SECRET_PREFIX: &str = "whsec_";
 
 /// A new secret of 256 bits in its text form.
 pub fn new_secret() -> String {
-    format!("{SECRET_PREFIX}{}", Base64::encode_string(&random_bytes::<32>()))
+    encode_secret(&random_bytes())
+}
+
+/// Returns the secret that follows `replaced`, which is empty for a new webhook. A request with an
+/// idempotency key gives the same secret at every node, even if both nodes execute it.
+pub fn next_secret(replaced: &str, request: Option<KeyedRequest>) -> String {
+    let Some(KeyedRequest { key, content }) = request else { return new_secret() };
+    encode_secret(&tagged("precinto/webhook-secret", &[&key.0, &content.0, replaced.as_bytes()]).0)
+}
+
+fn encode_secret(key: &[u8; 32]) -> String {
+    format!("{SECRET_PREFIX}{}", Base64::encode_string(key))
 }
 
 /// Whether a text is a well-formed secret of at least 24 bytes.

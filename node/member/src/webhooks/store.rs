@@ -21,7 +21,10 @@ use precinto_protocol::identity::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::webhook::{Pass, PreviousSecret, Webhook, cursor_text};
+use super::{
+    signature,
+    webhook::{Pass, PreviousSecret, Webhook, cursor_text},
+};
 use crate::{
     clock::now_ms,
     store::{KeyedRequest, MemberStore, StoreError, Values, decode, requests, with_prefix},
@@ -135,7 +138,6 @@ impl Store {
     pub fn rotate_secret(
         &self,
         id: &str,
-        new_secret: &str,
         overlap_ms: u64,
         request: Option<KeyedRequest>,
     ) -> Result<(String, u64), ChangeError> {
@@ -146,13 +148,14 @@ impl Store {
             if let Some(first_ms) = first_ms {
                 return Ok((secret, previous.map_or(first_ms, |it| it.until_ms)));
             }
+            let new_secret = signature::next_secret(&secret, request);
             let until_ms = now_ms() + overlap_ms;
             let previous = (overlap_ms > 0).then_some(PreviousSecret { secret, until_ms });
             values.insert(
                 format!("{id}/secrets"),
-                json!(Secrets { secret: new_secret.into(), previous }),
+                json!(Secrets { secret: new_secret.clone(), previous }),
             );
-            Ok((new_secret.into(), until_ms))
+            Ok((new_secret, until_ms))
         })
     }
 

@@ -73,7 +73,7 @@ fn a_removed_webhook_leaves_no_key_and_does_not_return() {
     assert!(store.remove("a").unwrap());
     assert!(!store.remove("a").unwrap());
     save(&store, "a", 5, None);
-    assert!(store.rotate_secret("a", SECRET, 1, None).is_err());
+    assert!(store.rotate_secret("a", 1, None).is_err());
     assert_eq!(store.member_store.read(SECTION), before);
     assert!(store.secrets("a").is_empty());
 }
@@ -82,9 +82,8 @@ fn a_removed_webhook_leaves_no_key_and_does_not_return() {
 fn a_replaced_secret_also_signs_until_it_expires() {
     let (_directory, [store, ..]) = nodes();
     store.add(&webhook("a"), 1, None).unwrap();
-    let second = signature::new_secret();
     let earliest_ms = now_ms() + 3_600_000;
-    let (_, until_ms) = store.rotate_secret("a", &second, 3_600_000, None).unwrap();
+    let (second, until_ms) = store.rotate_secret("a", 3_600_000, None).unwrap();
     assert!((earliest_ms..=now_ms() + 3_600_000).contains(&until_ms));
     assert_eq!(store.secrets("a"), [&second, SECRET]);
     let rotated = store.get("a").unwrap();
@@ -93,10 +92,26 @@ fn a_replaced_secret_also_signs_until_it_expires() {
         [2, 1, 1]
     );
 
-    let third = signature::new_secret();
-    store.rotate_secret("a", &third, 0, None).unwrap();
+    let (third, _) = store.rotate_secret("a", 0, None).unwrap();
     assert_eq!(store.secrets("a"), [third]);
     assert!(store.get("a").unwrap().previous.is_none(), "an expired secret is not stored");
+}
+
+#[test]
+fn nodes_that_execute_one_request_separately_make_the_same_secret() {
+    let request = |key| {
+        let digest = precinto_protocol::hash::Hash([key; 32]);
+        Some(crate::store::KeyedRequest { key: digest, content: digest })
+    };
+    let [first, repeated, other] = [1, 1, 2].map(|key| {
+        let (_directory, [store, ..]) = nodes();
+        store.add(&webhook("a"), 1, None).unwrap();
+        store.rotate_secret("a", 0, request(key)).unwrap().0
+    });
+    assert_eq!(first, repeated);
+    assert_ne!(first, other);
+    // A key that is used again after its expiry still replaces the secret.
+    assert_ne!(signature::next_secret(&first, request(1)), first);
 }
 
 #[test]

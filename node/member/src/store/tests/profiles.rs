@@ -109,7 +109,7 @@ fn differences_name_unreachable_and_outdated_siblings_and_unequal_settings() {
     assert_eq!(
         node.siblings.differences(),
         [
-            "node 1 exchanges no updates with this node, so either may lack the other's latest decisions",
+            "node 1 cannot be reached, so the two nodes may lack each other's latest decisions",
             "node 1 has other values for a, c",
             "node 2 runs release 0.5 or earlier, so it shares no accounts, revocations or safeguards",
         ]
@@ -123,7 +123,10 @@ fn a_sibling_of_release_0_6_is_a_difference() {
     let remove = |values: &mut Values| Ok::<_, StoreError>(values.remove("data-format/1"));
     node.siblings.store.change("nodes", remove).unwrap();
     let [difference] = &node.siblings.differences()[..] else { panic!("one difference") };
-    assert!(difference.starts_with("node 1 runs release 0.6, so the later of two"), "{difference}");
+    assert!(
+        difference.starts_with("node 1 runs release 0.6, so a conflicting change"),
+        "{difference}"
+    );
 }
 
 #[test]

@@ -140,27 +140,46 @@ fn only_a_node_that_is_up_to_date_acts_for_another() {
     assert_eq!(node.siblings.acting_node(1), 1);
 }
 
-#[test]
-fn a_sibling_is_missed_until_its_first_update_and_after_this_node_was_away() {
+#[tokio::test]
+async fn a_sibling_is_missed_until_its_first_update_and_after_this_node_was_away() {
     let [one, other] = [0, 1].map(|id| Node::new(id, &[]));
     assert_eq!(one.siblings.missed(), [1, 2]);
-    one.siblings.mark_outdated(2).unwrap();
-    let ago = |seconds| Some(tokio::time::Instant::now() - Duration::from_secs(seconds));
-    for (silent_s, unreported_s, is_ready, is_missed) in
-        [(60, 0, true, false), (60, 0, false, true), (60, 60, true, true), (0, 0, false, false)]
-    {
-        other.send_to(&one);
+    one.siblings.set_nodes(&[1].into(), [2].into(), true);
+    other.send_to(&one);
+    let ago = |seconds| tokio::time::Instant::now() - Duration::from_secs(seconds);
+    let reply = |asked_s| {
+        let update = other.siblings.update_for(0).unwrap();
+        one.siblings.receive_reply(1, &update, ago(asked_s)).unwrap();
+    };
+    for (silent_s, frozen_s, is_ready, is_missed) in [
+        (60, 0, true, false),
+        (0, 0, false, false),
+        (60, 2, true, false),
+        (60, 0, false, true),
+        (2, 2, true, true),
+        (60, 6, true, true),
+    ] {
         assert!(one.siblings.missed().is_empty());
         one.siblings.state.send_modify(|state| {
-            state.links.get_mut(&1).unwrap().complete_at = ago(silent_s);
-            state.reported_at = ago(unreported_s);
-            state.absent_at = None;
+            state.links.get_mut(&1).unwrap().complete_at = Some(ago(silent_s));
+            state.running_at = (frozen_s > 0).then(|| ago(frozen_s));
         });
-        one.siblings.set_nodes(&[1, 2].into(), [].into(), is_ready);
-        assert_eq!(one.siblings.missed() == [1], is_missed, "{silent_s} {unreported_s} {is_ready}");
+        one.siblings.set_nodes(&[1].into(), [2].into(), is_ready);
+        let mut request = pin!(one.siblings.await_changes_after_freeze());
+        let is_waiting = poll(request.as_mut()).is_pending();
+        assert_eq!(is_waiting, is_missed && frozen_s > 0);
+        one.siblings.state.send_modify(|state| state.running_at = None);
+        // These updates have waited in the network.
+        other.send_to(&one);
+        reply(1);
+        assert_eq!(one.siblings.missed() == [1], is_missed, "{silent_s} {frozen_s} {is_ready}");
+        reply(0);
+        assert!(!is_waiting || poll(request).is_ready());
     }
     one.siblings.set_nodes(&[3].into(), [1, 2].into(), true);
     assert_eq!(one.siblings.missed(), [3]);
+    one.siblings.mark_outdated(3).unwrap();
+    assert!(one.siblings.missed().is_empty());
 }
 
 #[test]

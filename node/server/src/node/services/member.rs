@@ -53,6 +53,7 @@ impl MemberService {
     pub(in crate::node) fn start(self) {
         // Ignore a failure here: `run` repeats this step, and logs the failure.
         self.refresh().ok();
+        owner::spawn_task("freezes", self.exchange.siblings.clone().watch_for_freezes());
         owner::spawn_task("member store", Arc::new(self).run());
     }
 
@@ -183,6 +184,7 @@ impl MemberService {
             return Ok(true);
         };
         let body = cbor::encode(&PeerRequest::Member(update.into()));
+        let asked_at = Instant::now();
         let reply = self
             .exchange
             .network
@@ -194,7 +196,7 @@ impl MemberService {
             );
         };
         let siblings = self.exchange.siblings.clone();
-        owner::blocking(move || siblings.receive(node, &reply))
+        owner::blocking(move || siblings.receive_reply(node, &reply, asked_at))
             .await
             .map_err(anyhow::Error::from_boxed)
     }
