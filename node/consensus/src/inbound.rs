@@ -207,10 +207,11 @@ impl<L: LogStore> Replica<L> {
     /// Verifies every new block before raft-rs sees it. One invalid block drops the whole message.
     fn receive_append(&mut self, mut message: Message) {
         match self.verify_append(&mut message) {
-            // A block that this node has yet to execute might register the signer. The leader sends
-            // the entries again.
-            Err(Alarm::Block { reason: BlockRefusal::UnknownLeader(_), .. })
-                if self.chain.blocks_above(self.applied.index) > 0 => {}
+            // An earlier block that this node has yet to execute might register the signer. The
+            // leader sends the entries again.
+            Err(Alarm::Block { reason: BlockRefusal::UnknownLeader(_), index, .. })
+                if self.chain.blocks_above(self.applied.index)
+                    > self.chain.blocks_above(index - 1) => {}
             Err(alarm) => self.refuse(alarm),
             Ok(links) => {
                 let last = message.entries.last().map(|entry| (entry.index, entry.term));
