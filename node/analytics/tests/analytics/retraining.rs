@@ -160,7 +160,9 @@ impl Administration {
         let set = set.with_selectors(Vec::from_iter(selector));
         let output = set.train(Parameters::default(), None, &mut || ()).unwrap();
         let run_warnings = output.warnings.clone();
+        let calibration = output.calibration;
         let (file, mut card) = registered(name, &set, output);
+        card.calibration = calibration;
         card.warnings = [card.evaluation.as_ref().unwrap().warnings(), run_warnings].concat();
         card.compare_with_used(&Vec::from_iter(in_use.map(|it| it.card.clone())));
         Trained { model: Model::read(&file).unwrap(), file, card }

@@ -250,7 +250,7 @@ fn a_backup_of_the_first_release_restores_with_a_warning() {
     let error = crate::export::export(&file, &new_dir, &Default::default()).unwrap_err();
     assert!(error.to_string().contains("holds no private records"), "{error}");
     let restored = successor::restore(&file, None, None, &[], &new_node(9), &new_dir).unwrap();
-    assert!(restored.warnings[0].contains("no private records"));
+    assert!(restored.warnings.iter().any(|it| it.contains("no private records")));
     let digest = token_digest(&read_trimmed(new_dir.join("tokens/officer"))).to_hex();
     assert!(read_trimmed(new_dir.join("users.json")).contains(&digest));
 }
