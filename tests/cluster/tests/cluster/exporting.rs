@@ -40,6 +40,10 @@ pub(crate) fn run(network: &Network, exit: i32, command: &str) -> Value {
 
 /// Returns all files below a directory, with their content.
 fn tree(path: &Path) -> Vec<(PathBuf, Vec<u8>)> {
+    // A node's link leads to the cache of compiled contracts, to which other tests write.
+    if path.is_symlink() {
+        return Vec::new();
+    }
     let Ok(entries) = fs::read_dir(path) else {
         return vec![(path.into(), fs::read(path).unwrap())];
     };
