@@ -9,8 +9,8 @@ type Listener = (owners: string[], lacksDecisions: boolean) => void;
 const MAX_MARKS = 1_000;
 
 /**
- * One mark for each response that may be incomplete. A mark is kept after the user leaves its page, because the page may
- * show the cached response again when the user returns.
+ * One mark for each response that may be incomplete. A mark is kept after the user leaves its page, because the page
+ * may show the cached response again when the user returns.
  */
 let marks: { page: string; url: string; owners: string[]; lacksDecisions: boolean }[] = [];
 const requestPages = new WeakMap<Request, string>();

@@ -100,7 +100,8 @@ async fn a_repeated_request_adds_no_webhook_and_rotates_no_secret_at_either_node
 
 #[tokio::test]
 async fn a_restored_node_delivers_events_but_no_private_data_until_the_acknowledgement() {
-    let [private, public] = [Receiver::default(), Receiver::default()];
+    let private = Receiver::default();
+    let public = Receiver::default();
     let api = api();
     let feed = json!({ "url": format!("http://{}/hook", private.start().await), "feed": true, "topics": ["authorization"] });
     let added = add(&api, feed).await;
