@@ -228,9 +228,6 @@ impl Driver {
         };
         self.swarm.behaviour_mut().allowed.disallow_peer(id);
         self.shared.remove_peer(link.state.node);
-        for lane in Lane::ALL {
-            link.state.lane(lane).pending_requests.fail_all();
-        }
         report_disconnected(&self.shared, &link.state);
     }
 

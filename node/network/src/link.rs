@@ -56,6 +56,8 @@ pub(crate) struct Link {
     keep_alives: BTreeMap<ConnectionId, KeepAliveTasks>,
     stream_requests: [Option<StreamRequest>; Lane::COUNT],
     readers: [Option<Task>; Lane::COUNT],
+    /// For each lane, whether the peer has opened a stream since it last had no connection.
+    has_inbound_stream: [bool; Lane::COUNT],
     pub(crate) writers: Vec<Task>,
     /// Sends this node's introduction, if the peer asked for it.
     pub(crate) introduction_task: Option<Task>,
@@ -91,6 +93,7 @@ impl Link {
             keep_alives: BTreeMap::new(),
             stream_requests: Default::default(),
             readers: Default::default(),
+            has_inbound_stream: Default::default(),
             writers: writers.into(),
             introduction_task: None,
             hello_accepted_at: None,
@@ -163,6 +166,7 @@ impl Link {
         }
         let was_last = was_live && self.newest_connection().is_none();
         if was_last {
+            self.has_inbound_stream = Default::default();
             // Reset the backoff only if the peer stayed connected for longer than the maximum
             // delay. Otherwise, a peer whose connections break immediately would be dialed ten
             // times a second.
@@ -222,6 +226,11 @@ impl Link {
     /// Starts a reader for a stream that the peer opened. Aborts the lane's previous reader, so
     /// that frames stay in order.
     pub(crate) fn start_reader(&mut self, reader: LaneReader, stream: Stream) {
+        // The peer's earlier stream has broken, and may have lost replies. This node's own stream
+        // does not show that if it belongs to another connection.
+        if std::mem::replace(&mut self.has_inbound_stream[reader.lane.index()], true) {
+            self.state.lane(reader.lane).pending_requests.fail_all();
+        }
         let slot = &mut self.readers[reader.lane.index()];
         *slot = Some(Task(tokio::spawn(reader.run(stream))));
     }

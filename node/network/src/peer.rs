@@ -165,12 +165,13 @@ impl PeerState {
         true
     }
 
-    /// Marks the peer as disconnected and closes its queues. Returns whether it was connected
-    /// before.
+    /// Marks the peer as disconnected, closes its queues, and fails the pending requests. Returns
+    /// whether the peer was connected before.
     pub(crate) fn mark_disconnected(&self) -> bool {
         let mut connection = self.connection.lock();
         for lane in &self.lanes {
             lane.stats.lost.add(lane.queue.close());
+            lane.pending_requests.fail_all();
         }
         std::mem::replace(&mut connection.connected, false)
     }

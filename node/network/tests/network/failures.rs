@@ -1,8 +1,10 @@
 //! Links that break and peers that misbehave.
 
+use std::time::Duration;
+
 use futures::AsyncReadExt;
 use libp2p::Stream;
-use precinto_network::{FrameLane, Lane, PeerEvent, Refusal};
+use precinto_network::{FrameLane, Lane, PeerEvent, Refusal, RequestError, RequestLane};
 
 use crate::support::{
     Intruder, Node, Proxy, frame, hello, hello_frame, pair, peer, until, with_timeout,
@@ -77,10 +79,28 @@ async fn a_newer_stream_replaces_the_older_one() {
 }
 
 #[tokio::test]
-async fn a_peer_that_never_beats_is_disconnected() {
+async fn a_request_fails_when_the_stream_of_the_replies_is_replaced() {
+    let (mut one, mut two) = intruder().await;
+    let _older = two.open("/precinto/request/1", &hello_frame(2)).await;
+    one.event(PeerEvent::Connected(2)).await;
+    let hello = hello_frame(2);
+    let (reply, _newer) = tokio::join!(
+        biased;
+        with_timeout(one.handle.request(2, RequestLane::Request, "?", Duration::from_hours(1))),
+        two.open("/precinto/request/1", &hello),
+    );
+    assert_eq!(reply, Err(RequestError::ConnectionLost));
+    assert!(one.status(2).connected);
+}
+
+#[tokio::test]
+async fn a_peer_that_never_beats_is_disconnected_and_an_unsent_request_fails() {
     let (mut one, mut two) = intruder().await;
     let _open = two.open("/precinto/raft/1", &hello_frame(2)).await;
     one.event(PeerEvent::Connected(2)).await;
+    // The peer accepts no stream, so the request stays in the queue.
+    let request = one.handle.request(2, RequestLane::Request, "?", Duration::from_hours(1));
+    assert_eq!(with_timeout(request).await, Err(RequestError::ConnectionLost));
     one.event(PeerEvent::Disconnected(2)).await;
 }
 
