@@ -86,7 +86,7 @@ impl TrainingSet {
             lookup: LookupBaseline::new(std::iter::empty(), &[]),
         };
         let results = self.inputs.iter().map(Input::history_entry);
-        let draws = test.check_draws(&self.selectors, (&[], &[]), results);
+        let draws = test.check_draws(&self.selectors, &[], results);
         draws.among_the_rest.union(&draws.unverifiable).map(|it| own[*it].input_index).collect()
     }
 }

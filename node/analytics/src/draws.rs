@@ -20,6 +20,7 @@ use crate::{
     evaluation::Case,
     fairness::{IN_USE_DAYS, ModelUse},
     label::Selection,
+    sensitivity::{Group, Scores, depends_on_draw},
 };
 
 /// The code of the warning.
@@ -75,7 +76,8 @@ pub(crate) struct Draws {
     /// The indices of the random controls that were drawn among the rest.
     pub(crate) among_the_rest: BTreeSet<usize>,
     /// The indices of the random controls whose draw cannot be checked, because a model that the
-    /// node knows, or that has scored them, lacks scores.
+    /// node knows, or that has scored them, lacks scores. If the selector is unknown, they are
+    /// listed only if the test [depends on the draw](crate::sensitivity).
     pub(crate) unverifiable: BTreeSet<usize>,
     /// The indices of the selections that a model has made or may have made, whatever their reason.
     pub(crate) selections: BTreeSet<usize>,
@@ -91,13 +93,17 @@ pub(crate) struct Draws {
     supplied_model: Option<String>,
     /// The selecting models without scores. `None` stands for selections that name no model.
     unchecked: BTreeSet<Option<String>>,
+    /// Whether the selections of an unknown selector contradict the random controls.
+    is_contradicted: bool,
 }
 
 /// Checks the draw of the random controls among `cases`, which are sorted by day. `recompute`
 /// returns a model's score of each case, and is called only if the control results lack the scores.
+/// `tested` has the scores of the models that the cases will judge.
 pub(crate) fn check(
     cases: &[Case<'_>],
     models: &[Candidate],
+    tested: &[&Scores],
     recompute: impl Fn(&Model) -> Vec<f64>,
 ) -> Draws {
     let supplied =
@@ -218,17 +224,22 @@ pub(crate) fn check(
                     !is_challenger && !named.contains(it) && matches!(stored(it), [None, Some(_)])
                 });
                 unscored.extend(doubtful);
-                // Such a test would favour any challenger. Only a selector that is neither
-                // registered nor named in a random control leaves the figures, with a warning.
-                if !unscored.is_empty()
+                // Such a test would favour any challenger. If the selector is neither registered
+                // nor named in a random control, the figures stay unless the draw decides them.
+                let lacks_scores = !unscored.is_empty()
                     || selector.is_some()
-                    || name.is_some_and(|it| scoring.contains(it))
-                {
+                    || name.is_some_and(|it| scoring.contains(it));
+                let is_by_model = selection.is_by_model();
+                let group = Group { selected: &selected, random: &random, is_by_model };
+                let is_contradicted =
+                    !lacks_scores && !is_beside_selector && depends_on_draw(cases, group, tested);
+                draws.is_contradicted |= is_contradicted;
+                if lacks_scores || is_contradicted {
                     draws.unverifiable.extend(&random);
                     draws.selections.extend(&selected);
                 }
                 unscored.extend(name);
-                if (!unscored.is_empty() || selection.is_by_model())
+                if (!unscored.is_empty() || is_by_model || is_contradicted)
                     && !random.iter().all(|it| draws.among_the_rest.contains(it))
                 {
                     draws.unchecked.insert(name.map(String::from));
@@ -305,6 +316,10 @@ impl Draws {
             0 if self.unchecked.is_empty() => return None,
             0 => "If they were not, the figures hold only for the declarations that were left."
                 .into(),
+            count if self.is_contradicted => format!(
+                "The result of the test depends on that, because it does not hold once those \
+                 selections are added. The {count} random controls therefore do not count as random."
+            ),
             count => format!("The {count} random controls therefore do not count as random."),
         };
         let message = format!(

@@ -11,6 +11,7 @@
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet, HashMap},
+    ptr,
     sync::Arc,
 };
 
@@ -75,6 +76,20 @@ pub(crate) struct Prediction {
     drift_input: DriftInput,
 }
 
+/// A model that a test judges, with its overall score of each case.
+pub(crate) struct TestedModel<'a> {
+    /// `None` for an external model, whose scores can be missing.
+    pub(crate) model: Option<&'a Model>,
+    pub(crate) scores: Vec<Option<f64>>,
+}
+
+impl<'a> TestedModel<'a> {
+    pub(crate) fn built_in(model: &'a Model, predictions: &[Prediction]) -> TestedModel<'a> {
+        let scores = predictions.iter().map(|it| Some(it.scores[OVERALL])).collect();
+        TestedModel { model: Some(model), scores }
+    }
+}
+
 /// A member's test cases in the period that starts on the day `from`.
 pub(crate) struct Test<'a> {
     pub(crate) member: &'a str,
@@ -119,9 +134,11 @@ impl TrainingSet {
         let mut test =
             Test { member: &self.member, references: &self.references, from, cases, lookup };
         let results = self.inputs.iter().map(Input::history_entry);
-        let warnings = test.check_draws(&self.selectors, (&[], &[]), results).card_warnings();
         let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
-        let predictions = test.predict_cases(&models, self.inputs.iter().map(Input::history_entry));
+        let predictions = test.predict_cases(&models, results.clone());
+        let tested = models.iter().zip(&predictions).skip(1);
+        let tested = Vec::from_iter(tested.map(|(model, it)| TestedModel::built_in(model, it)));
+        let warnings = test.check_draws(&self.selectors, &tested, results).card_warnings();
         model.profile = test.profile(&predictions[0]);
         let thresholds = self.thresholds(model, &test.cases);
         let Some(holdout) = holdout else { return Ok((None, thresholds, warnings)) };
@@ -216,22 +233,25 @@ impl Test<'_> {
     }
 
     /// Marks the random controls that were [drawn among the rest](crate::draws). `selectors` has
-    /// the models that may have selected the cases, and `known` has the models whose predictions
-    /// are already computed.
+    /// the models that may have selected the cases.
     pub(crate) fn check_draws<'r>(
         &mut self,
         selectors: &[Candidate],
-        known: (&[&Model], &[Vec<Prediction>]),
+        tested: &[TestedModel<'_>],
         results: impl Iterator<Item = (Fingerprint, &'r PackedResult)> + Clone,
     ) -> Draws {
-        let scores =
-            |predictions: &[Prediction]| predictions.iter().map(|it| it.scores[OVERALL]).collect();
-        let recompute = |model: &Model| match known.0.iter().position(|it| std::ptr::eq(*it, model))
-        {
-            Some(index) => scores(&known.1[index]),
-            None => scores(&self.predict_cases(&[model], results.clone())[0]),
+        let recompute = |model: &Model| {
+            let is_model = |it: &&TestedModel<'_>| it.model.is_some_and(|it| ptr::eq(it, model));
+            match tested.iter().find(is_model) {
+                Some(known) => known.scores.iter().flatten().copied().collect(),
+                None => {
+                    let predictions = self.predict_cases(&[model], results.clone());
+                    predictions[0].iter().map(|it| it.scores[OVERALL]).collect()
+                }
+            }
         };
-        let draws = draws::check(&self.cases, selectors, recompute);
+        let scores = Vec::from_iter(tested.iter().map(|it| &it.scores[..]));
+        let draws = draws::check(&self.cases, selectors, &scores, recompute);
         draws.selections.iter().for_each(|it| self.cases[*it].fairness.is_model_in_use = true);
         for index in draws.among_the_rest.union(&draws.unverifiable) {
             let is_among_the_rest = draws.among_the_rest.contains(index);

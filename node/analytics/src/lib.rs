@@ -68,6 +68,7 @@ mod review;
 mod sampling;
 mod score;
 mod selections;
+mod sensitivity;
 mod snapshot;
 mod stand_in;
 mod threat;

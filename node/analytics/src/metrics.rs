@@ -45,7 +45,8 @@ impl Ranking {
         self.weighted_curve(|_| 1)
     }
 
-    fn weighted_curve(&self, weight: impl Fn(usize) -> u32) -> Curve {
+    /// Returns the curve on which each case counts as often as the `weight` of its index says.
+    pub(crate) fn weighted_curve(&self, weight: impl Fn(usize) -> u32) -> Curve {
         let mut cases = self.cases.iter();
         let mut points = vec![(0.0, 0.0)];
         let mut case_count = 0.0;

@@ -18,7 +18,10 @@ use crate::{
     card::{Card, Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
     cases::cases,
     draws::among_the_rest_warning,
-    evaluation::{Case, FEW_TEST_FINDINGS, LookupBaseline, Prediction, Test, few_findings_warning},
+    evaluation::{
+        Case, FEW_TEST_FINDINGS, LookupBaseline, Prediction, Test, TestedModel,
+        few_findings_warning,
+    },
     fairness::{ModelUse, Needed},
     fields::FieldPresence,
     label::Selection,
@@ -256,7 +259,15 @@ fn test_models(
     let mut test = Test { member, references, from, cases, lookup };
     let numbered_results = (0..).map(Fingerprint).zip(results);
     let mut predictions = test.predict_cases(&models, numbered_results.clone());
-    let draws = test.check_draws(selectors, (&models, &predictions), numbered_results);
+    let tested_model = |index: usize| match candidates[index].external() {
+        Some(external) => {
+            let scores = own_cases.iter().map(|it| it.external_score(&external.name)).collect();
+            TestedModel { model: None, scores }
+        }
+        None => TestedModel::built_in(models[index], &predictions[index]),
+    };
+    let tested_models = Vec::from_iter((0..candidates.len()).map(tested_model));
+    let draws = test.check_draws(selectors, &tested_models, numbered_results);
     let is_stand_in =
         |index: usize| candidates[index].model().is_some_and(|it| !std::ptr::eq(it, models[index]));
     let judge_candidate = |(index, predictions): (usize, &Vec<Prediction>)| {

@@ -42,7 +42,7 @@ const MIN_CASES_FOR_RECALL: u64 = 200;
 
 /// A model is clearly worse than its card if its AUC has fallen by at least this much. The fall
 /// must also be at least [`MIN_DROP_STANDARD_ERRORS`] times its standard error.
-const MIN_AUC_DROP: f64 = 0.05;
+pub(crate) const MIN_AUC_DROP: f64 = 0.05;
 const MIN_DROP_STANDARD_ERRORS: f64 = 2.58;
 
 /// A card with fewer findings cannot show a decline, because its bootstrap interval is too narrow.

@@ -284,6 +284,40 @@ fn a_challenger_alone_is_not_judged_while_the_model_in_use_lacks_scores() {
     }
 }
 
+#[test]
+fn a_verdict_that_depends_on_the_draw_of_an_unknown_selector_is_withheld() {
+    let mut generator = Generator(2);
+    // Half of the fraud is among the selections. The random controls have the other half.
+    let is_selected = |at: u32| at.is_multiple_of(2);
+    let is_irregular = |at: u32| at % 20 < 2;
+    let mut judge = |selection: &Value, distance_if_selected: f64| {
+        let mut controls = Vec::new();
+        let mut file = BTreeMap::new();
+        for at in 0..1_200 {
+            let mut control = result(at, at / 20, 0, is_irregular(at));
+            control["selection"] =
+                if is_selected(at) { selection.clone() } else { json!({"reason": "random"}) };
+            let distance = if is_selected(at) { distance_if_selected } else { AUC_90 };
+            let record = Fingerprint::from_record(&input(OWN, &control).record);
+            file.insert(record, generator.score(distance, is_irregular(at)));
+            controls.push(control);
+        }
+        let mut review = review(&history(&controls), vec![external("", 0, None)], Some(&file));
+        let is_explained = review.warnings.iter().any(|it| it.message.contains("depends on that"));
+        (review.models.remove(0).judgement.verdict, is_explained)
+    };
+    let withheld = (Verdict::TooFewCases, true);
+    let by_rule = json!({"reason": "risk-rule"});
+    let by_model = json!({"reason": "model", "model": "national/9"});
+    for selection in [&by_rule, &by_model, &json!({"reason": "model"})] {
+        assert_eq!(judge(selection, -AUC_90), withheld, "{selection}");
+        assert_eq!(judge(selection, AUC_90), (Verdict::Works, false), "{selection}");
+    }
+    // The challenger is blind to the selections' fraud, so its AUC is either 0.9 or about 0.7.
+    assert_eq!(judge(&by_model, 0.0), withheld);
+    assert_eq!(judge(&by_rule, 0.0), (Verdict::Works, false));
+}
+
 /// Returns one day's controls: `selected` ones with high scores, and `random` ones with low scores.
 /// Each has the reason `risk-rule` or `random`, and the score of `old/1`.
 fn selected_and_random(selected: u32, random: u32) -> Vec<Value> {
