@@ -2,7 +2,7 @@
 
 use anyhow::{Context, ensure};
 use precinto_analytics::{
-    Currency, Model, Window,
+    Currency, Model, UNCHECKED_DRAW, Window,
     card::{
         Calibration, Card, Data, Evaluation, Figure, File, Importance, ModelSize, ThreatCard,
         Thresholds, Warning,
@@ -115,7 +115,11 @@ impl UnregisteredModel {
     /// Builds the model's card, with `reference` as the model's name.
     pub(super) fn card(&self, reference: String) -> anyhow::Result<Card> {
         let model = Model::read(&self.file)?;
+        // More random controls would not help while the test leaves them out.
+        let is_unchecked = self.warnings.iter().any(|it| it.code == UNCHECKED_DRAW);
         let evaluation_warnings = self.evaluation.iter().flat_map(Evaluation::warnings);
+        let evaluation_warnings =
+            evaluation_warnings.filter(|it| !is_unchecked || it.code != "few-random-controls");
         let mut card = Card {
             reference,
             trained: now()?,
