@@ -185,6 +185,30 @@ class Run:
         self.wait_for_progress()
         print("both nodes cut off: reads were available, and marked", flush=True)
 
+    def break_sibling_link(self) -> None:
+        """Checks that the voter withholds `synced` while only its link to its sibling is broken."""
+        network = self.network
+        node, sibling = sorted(network.pair, key=lambda it: not it.is_voter)
+        api = network.api(node.api)
+
+        def is_synced() -> bool:
+            page = api.call("/v1/feed?types=finding")
+            return "synced" in [it["kind"] for it in page["items"]] and "decisions" not in api.may_lack
+
+        until("a complete feed", is_synced)
+        network.link(node, up=False, peer=sibling)
+        broken = time.monotonic()
+        until("the feed to wait", lambda: not is_synced())
+        noticed_s = time.monotonic() - broken
+        assert "decisions" in api.may_lack, api.may_lack
+        assert not api.is_cut_off, "the node must keep its quorum"
+        network.link(node, up=True, peer=sibling)
+        until("a complete feed", is_synced)
+        for it in network.pair:
+            network.wait_ready(it)
+        self.wait_for_progress()
+        print(f"the siblings' link broke: the feed waited after {noticed_s:.1f} s", flush=True)
+
     def run(self, faults: int) -> None:
         pair = self.network.pair
         webhook = {"url": URL + EVENTS_PATH, "topics": ["aeo."]}
@@ -195,6 +219,7 @@ class Run:
             try:
                 self.wait_for_progress()
                 self.outlast_takeover(pair[0])
+                self.break_sibling_link()
                 for fault in range(faults):
                     self.inject(KINDS[fault % len(KINDS)], as_leader=fault < 2 * len(KINDS))
                     self.decisions.compare()

@@ -58,6 +58,7 @@ class Api:
         self.connection = HTTPSConnection(host, PORT, context=tls, timeout=50)
         self.headers = {"authorization": f"Bearer {token}", "content-type": "application/json"}
         self.is_cut_off = False
+        self.may_lack = ""
 
     def send(
         self, path: str, body: bytes | None = None, key: str | None = None, method: str = ""
@@ -68,6 +69,7 @@ class Api:
             self.connection.request(method or ("POST" if body else "GET"), path, body, headers)
             response = self.connection.getresponse()
             self.is_cut_off = "precinto-cut-off" in response.headers
+            self.may_lack = response.headers.get("precinto-may-lack", "")
             return response.status, json.loads(response.read() or "{}")
         except (OSError, HTTPException):
             self.connection.close()
@@ -162,10 +164,11 @@ class Network:
         process.kill()
         process.wait()
 
-    def link(self, node: Node, *, up: bool) -> None:
-        """Drops or passes the node's packets to and from its peers."""
-        for direction in ("from", "to"):
-            ip(f"rule {'delete' if up else 'add'} priority 10 {direction} {node.peer} blackhole")
+    def link(self, node: Node, *, up: bool, peer: Node | None = None) -> None:
+        """Drops or passes the node's packets to and from one peer, or all of them."""
+        other = peer.peer if peer else "all"
+        for source, target in ((node.peer, other), (other, node.peer)):
+            ip(f"rule {'delete' if up else 'add'} priority 10 from {source} to {target} blackhole")
 
     def wait_ready(self, node: Node) -> None:
         def is_ready() -> bool:

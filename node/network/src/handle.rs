@@ -120,6 +120,12 @@ impl NetworkHandle {
         }
     }
 
+    /// Whether any byte arrived from a node within the last `period`. An idle connection carries a
+    /// keep-alive every second.
+    pub fn has_heard_from(&self, node: NodeId, period: Duration) -> bool {
+        self.shared.peer(node).is_some_and(|peer| peer.meter.received.had_traffic_within(period))
+    }
+
     /// Returns the peers from which bulk data arrived within the last `period`. Bytes count as soon
     /// as they arrive, even if their frame is incomplete. Heartbeats, keep-alives and ordinary
     /// gossip are too small to count.

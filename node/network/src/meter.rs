@@ -68,7 +68,7 @@ impl Flow {
         self.0.lock().last_bulk.is_some_and(|instant| instant.elapsed() <= period)
     }
 
-    fn had_traffic_within(&self, period: Duration) -> bool {
+    pub(crate) fn had_traffic_within(&self, period: Duration) -> bool {
         self.0.lock().last_traffic.is_some_and(|instant| instant.elapsed() <= period)
     }
 }

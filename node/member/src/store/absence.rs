@@ -67,9 +67,19 @@ impl Siblings {
         });
     }
 
+    /// Records that a sibling is running although this node cannot reach it.
+    pub fn doubt(&self, node: NodeId) {
+        self.state.send_modify(|state| {
+            if let Some(link) = state.links.get_mut(&node) {
+                link.doubted_at = Some(Instant::now());
+            }
+        });
+    }
+
     /// Returns the siblings whose decisions this node may have missed: it has not reached them
-    /// since its start, or since it was cut off or frozen. A sibling that fails while this node
-    /// keeps running is not among them, because it had passed on every decision that it confirmed.
+    /// since its start, since it was cut off or frozen, or since their link broke. A sibling that
+    /// fails while this node keeps running is not among them, because it had passed on every
+    /// decision that it confirmed.
     pub fn missed(&self) -> Vec<NodeId> {
         self.note_running();
         let state = self.state.borrow();

@@ -9,6 +9,7 @@ use precinto_protocol::{
     checkpoint::SignedCheckpoint,
     hash::Hash,
     host::is_code,
+    identity::NodeId,
     registry::Node,
     transaction::{Endorsement, TransactionId},
 };
@@ -97,6 +98,10 @@ pub enum PeerRequest {
     /// end.
     #[n(16)]
     ReceivedReports(#[n(0)] Vec<TransactionId>),
+    /// Asks whether the receiving node currently receives anything from this third node. The reply
+    /// is a Boolean.
+    #[n(17)]
+    Hears(#[n(0)] NodeId),
 }
 
 /// Transactions to be endorsed.

@@ -111,6 +111,9 @@ pub(super) async fn serve_requests(
                     let _ = request.responder.respond(cbor::encode(&reports));
                 }
             }
+            Ok(PeerRequest::Hears(node)) => {
+                let _ = request.responder.respond(cbor::encode(&exchange.hears(node)));
+            }
             Ok(PeerRequest::Receipt(id)) => {
                 let _ = request.responder.respond(cbor::encode(&tlog.receipt_for_peer(id)));
             }

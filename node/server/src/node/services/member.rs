@@ -72,6 +72,7 @@ impl MemberService {
             for node in self.exchange.siblings.active() {
                 if replicated_nodes.insert(node) {
                     owner::spawn_task("replication", self.clone().replicate_with(node));
+                    owner::spawn_task("sibling link", self.exchange.clone().watch_link_to(node));
                 }
             }
             tokio::select! {

@@ -18,4 +18,5 @@ pub(super) mod projection;
 pub(super) mod record_map;
 pub(super) mod records;
 pub(super) mod search;
+mod sibling_link;
 pub(super) mod startup;
