@@ -22,6 +22,7 @@ from precinto.records.__main__ import main
 from precinto.records.progress import shown
 from precinto.records.provenance import _is_signed
 from precinto.records.types import Outcome
+from precinto.records.whole import records_frame
 from test_record_tables import GOOD
 from test_records import COCAINE, RICE, cells_of
 
@@ -158,6 +159,12 @@ def saved_again(workbook: Path) -> Path:
     copy = workbook.with_stem(f"{workbook.stem}-saved")
     openpyxl.load_workbook(workbook).save(copy)
     return copy
+
+
+def test_an_export_protects_only_what_a_spreadsheet_would_decode():
+    texts = ["truck_xray_01.png", "_x000D", "a_x000d_x000A_ b_x"]
+    cells = records_frame({"reference": it} for it in texts)["reference"]
+    assert list(cells) == [*texts[:2], '"a\\u005fx000d\\u005fx000A_ b_x"']
 
 
 def awkward_results() -> list[dict]:

@@ -110,16 +110,27 @@ fn for_each_leaf(pointer: &str, value: &Value, visit: &mut impl FnMut(&str, &Val
 }
 
 /// Returns the text for a cell. Text that a spreadsheet or the reader could alter is quoted as a
-/// JSON string. That includes `_x`, which begins an escape in XLSX.
+/// JSON string. That includes text such as `_x000D_`, which is an escape in XLSX.
 fn cell(text: &str) -> String {
     let is_visible = |it: char| it.is_alphanumeric() || it.is_ascii_graphic();
     let needs_quoting = text.contains(['\t', '\r'])
-        || text.contains("_x")
+        || text.match_indices("_x").any(|(at, _)| is_xlsx_escape(&text[at..]))
         || (text.starts_with('"') && text.ends_with('"'));
-    match text.starts_with(is_visible) && text.ends_with(is_visible) && !needs_quoting {
-        true => text.into(),
-        false => json!(text).to_string().replace("_x", "\\u005fx"),
+    if text.starts_with(is_visible) && text.ends_with(is_visible) && !needs_quoting {
+        return text.into();
     }
+    let quoted = json!(text).to_string();
+    let protect = |(at, character): (usize, char)| match is_xlsx_escape(&quoted[at..]) {
+        true => "\\u005f".into(),
+        false => character.to_string(),
+    };
+    quoted.char_indices().map(protect).collect()
+}
+
+/// Whether text starts with `_x`, four hexadecimal digits and `_`.
+fn is_xlsx_escape(text: &str) -> bool {
+    matches!(text.as_bytes().first_chunk::<7>(), Some([b'_', b'x', digits @ .., b'_'])
+        if digits.iter().all(u8::is_ascii_hexdigit))
 }
 
 fn path(name: &str) -> Vec<Step> {
@@ -177,4 +188,25 @@ pub(super) fn is_for_analysis(head: &Head) -> bool {
     ["commitment", "finding", "category_narcotics"]
         .iter()
         .all(|name| head.headings.iter().any(|it| it == name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_escape_of_xlsx_is_protected_and_earlier_exports_keep_their_values() {
+        let read = |cell: &str| value(&Cell::Text(cell.into()), &Kind::NumericText, true).unwrap();
+        for (text, expected) in [
+            ("truck_xray_01.png", "truck_xray_01.png"),
+            ("_x000D", "_x000D"),
+            ("_x00ñ_", "_x00ñ_"),
+            ("a_x000d_x000A_ b_x", r#""a\u005fx000d\u005fx000A_ b_x""#),
+            (" a_xray", r#"" a_xray""#),
+        ] {
+            assert_eq!(cell(text), expected);
+            assert_eq!(read(expected), text);
+        }
+        assert_eq!(read(r#""truck\u005fxray_01.png""#), "truck_xray_01.png");
+    }
 }

@@ -12,6 +12,9 @@ from precinto.records.tables import EXPORT_COLUMN
 if TYPE_CHECKING:
     import pandas as pd
 
+_XLSX_ESCAPE = re.compile(r"_(?=x[0-9A-Fa-f]{4}_)")
+"""The underscore that starts text such as `_x000D_`, which is an escape in XLSX."""
+
 
 def records_frame(documents: Iterable[Mapping[str, Any]]) -> pd.DataFrame:
     """Returns a data frame with one text column per field.
@@ -61,7 +64,6 @@ def _leaf_values(pointer: str, value: Any) -> Iterator[tuple[str, Any]]:
 def _cell(text: str) -> str:
     """Quotes the text as a JSON string if a spreadsheet or the importer could otherwise alter it."""
     has_visible_ends = all(it.isalnum() or "!" <= it <= "~" for it in (text[:1], text[-1:]))
-    # In XLSX, `_x` starts an escape sequence such as `_x000D_`.
-    if has_visible_ends and not re.search(r'[\t\r]|_x|\A".*"\Z', text, re.DOTALL):
+    if has_visible_ends and not re.search(rf'[\t\r]|{_XLSX_ESCAPE.pattern}|\A".*"\Z', text, re.DOTALL):
         return text
-    return json.dumps(text, ensure_ascii=False).replace("_x", "\\u005fx")
+    return _XLSX_ESCAPE.sub(r"\\u005f", json.dumps(text, ensure_ascii=False))
