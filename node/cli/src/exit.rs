@@ -136,9 +136,9 @@ pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
         let line = serde_json::json!({ "error": error_report });
         output::notice(format_args!("{line}"));
     } else {
-        output::notice(format_args!("error: {} [{}]", error_report.detail, error_report.code));
+        output::notice(format_args!("{}", first_line(error, &error_report)));
         if !error_report.hint.is_empty() {
-            output::notice(format_args!("hint: {}", error_report.hint));
+            output::notice(format_args!("hint: {}", output::plain(&error_report.hint)));
         }
         if let Some(id) = &error_report.transaction {
             output::notice(format_args!("transaction: {id}"));
@@ -150,6 +150,15 @@ pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
         }
     }
     ExitCode::from(error_report.exit)
+}
+
+/// Formats the cause of an error. Text from a node or a contract stays on one line, so that it
+/// cannot imitate further output. A local error can have several lines, such as an excerpt of a
+/// file.
+fn first_line(error: &anyhow::Error, report: &ErrorReport) -> String {
+    let text = format!("error: {} [{}]", report.detail, report.code);
+    let is_remote = error.chain().any(|it| it.is::<ClientError>()) || report.code == "rejected";
+    if is_remote { output::plain(&text) } else { text }
 }
 
 /// Finds the first page of the documentation that `text` mentions, such as `docs/using/CLI.md`.
@@ -229,6 +238,17 @@ mod tests {
             transaction: None,
         };
         ClientError::from(Box::new(problem)).into()
+    }
+
+    #[test]
+    fn a_rejection_stays_on_one_line() {
+        let shown = |error: anyhow::Error| first_line(&error, &describe(&error));
+        let rejected = Failure::failed("rejected", "S1\u{1b}[4A\ncommitted", "");
+        assert_eq!(shown(rejected.into()), "error: S1 [4A committed [rejected]");
+        let refused = problem(409, false);
+        let report = ErrorReport { detail: "a\nb".into(), ..describe(&refused) };
+        assert_eq!(first_line(&refused, &report), "error: a b [some-code]");
+        assert_eq!(shown(anyhow::anyhow!("line 1\n  ^")), "error: line 1\n  ^ [failed]");
     }
 
     #[test]

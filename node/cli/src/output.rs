@@ -1,4 +1,5 @@
-//! Standard output of commands, as text or as JSON.
+//! Standard output of commands, as text or as JSON. Every function here escapes control characters,
+//! so a command can print any text.
 
 pub(crate) mod csv_writer;
 pub(crate) mod error_file;
@@ -18,7 +19,10 @@ use std::{
     },
 };
 
-use precinto_server::node_config::MAIN_CHANNEL;
+use precinto_server::{
+    node_config::MAIN_CHANNEL,
+    terminal::{Escaping, is_control},
+};
 
 use crate::exit::Exit;
 
@@ -43,7 +47,7 @@ pub(crate) fn program() -> String {
 
 /// Prints a line.
 pub fn line(text: fmt::Arguments<'_>) {
-    check_write(writeln!(io::stdout().lock(), "{text}"));
+    check_write(writeln!(Escaping::new(io::stdout().lock()), "{text}"));
 }
 
 /// Ends the program if output was lost, for example on a full disk.
@@ -67,7 +71,7 @@ pub(crate) fn is_closed() -> bool {
 /// Prints a diagnostic message to standard error.
 pub fn notice(text: fmt::Arguments<'_>) {
     // A failure to write to standard error cannot be reported anywhere.
-    let _ = writeln!(io::stderr().lock(), "{text}");
+    let _ = writeln!(Escaping::new(io::stderr().lock()), "{text}");
 }
 
 /// A table in the text output.
@@ -79,12 +83,13 @@ pub struct Table {
 impl Table {
     /// A table with these headings.
     pub fn new(headings: impl IntoIterator<Item = impl Into<String>>) -> Table {
-        Table { headings: headings.into_iter().map(Into::into).collect(), rows: Vec::new() }
+        let headings = headings.into_iter().map(|it| plain(&it.into())).collect();
+        Table { headings, rows: Vec::new() }
     }
 
-    /// Adds a row.
+    /// Adds a row. Each cell becomes one line, so that its text cannot imitate another row.
     pub fn row(&mut self, cells: impl IntoIterator<Item = String>) {
-        self.rows.push(cells.into_iter().collect());
+        self.rows.push(cells.into_iter().map(|it| plain(&it)).collect());
     }
 
     /// Whether there are no rows.
@@ -110,7 +115,7 @@ pub fn table(table: &Table) {
 /// adds a field that says since when.
 pub fn json<T: serde::Serialize>(value: &T) {
     // Streamed, because the report of an import may list a million rows.
-    let mut out = io::BufWriter::new(io::stdout().lock());
+    let mut out = io::BufWriter::new(Escaping::new(io::stdout().lock()));
     let write_result = match crate::cut_off::with_cut_off_column(value) {
         Some(with_cut_off) => serde_json::to_writer_pretty(&mut out, &with_cut_off),
         None => serde_json::to_writer_pretty(&mut out, value),
@@ -135,12 +140,10 @@ pub fn json_line<T: serde::Serialize>(value: &T) {
     line(format_args!("{}", text.expect("command results are always serializable")));
 }
 
-/// Replaces control characters and bidirectional formatting characters with spaces. Text from
-/// another member could otherwise control the terminal or reorder a line.
+/// Replaces control characters and bidirectional formatting characters with spaces, so that the
+/// text stays on one line.
 pub fn plain(text: &str) -> String {
-    let is_bidi_control =
-        |it: char| matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    text.replace(|it: char| it.is_control() || is_bidi_control(it), " ")
+    text.replace(is_control, " ")
 }
 
 /// Shortens a tag or a hash to a prefix that is long enough to distinguish it in a listing.
@@ -188,6 +191,13 @@ mod tests {
     fn status_since_is_a_dash_for_a_not_yet_valid_authorization() {
         let shown = ["not-yet-valid", "valid"].map(|it| status_since(it, 0));
         assert_eq!(shown, ["-", "1970-01-01 00:00:00"]);
+    }
+
+    #[test]
+    fn a_cell_of_a_table_is_one_line_without_controls() {
+        let mut table = Table::new(["a\u{202e}"]);
+        table.row(["S1\u{1b}[4A\n status\u{9b}".into()]);
+        assert_eq!([&table.headings[0], &table.rows[0][0]], ["a ", "S1 [4A  status "]);
     }
 
     #[test]

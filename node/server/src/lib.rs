@@ -35,5 +35,6 @@ pub mod secrets;
 pub mod settings;
 mod table_cache;
 pub mod temporary;
+pub mod terminal;
 pub mod vault_copy;
 pub mod vault_key;

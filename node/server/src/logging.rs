@@ -14,6 +14,8 @@ use tracing_subscriber::{
     registry::LookupSpan,
 };
 
+use crate::terminal::Escaping;
+
 /// Environment variable with a log filter that overrides the configured one.
 const FILTER_VARIABLE: &str = "PRECINTO_LOG";
 
@@ -77,7 +79,7 @@ pub struct NodeLabels {
 /// Initializes logging for a running node.
 pub fn init_for_node(labels: NodeLabels, format: LogFormat, level: &LogLevel) {
     let subscriber = tracing_subscriber::fmt()
-        .with_writer(std::io::stderr)
+        .with_writer(|| Escaping::new(std::io::stderr()))
         .with_env_filter(filter(&level.0))
         .with_ansi(false);
     match format {
@@ -100,7 +102,8 @@ pub fn init_for_node(labels: NodeLabels, format: LogFormat, level: &LogLevel) {
 pub fn init_for_command() {
     tracing_subscriber::fmt()
         .with_env_filter(filter(COMMAND_FILTER))
-        .with_writer(std::io::stderr)
+        .with_writer(|| Escaping::new(std::io::stderr()))
+        .with_ansi(false)
         .init();
 }
 

@@ -8,7 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use precinto_server::temporary::Temporary;
+use precinto_server::{temporary::Temporary, terminal::Escaping};
 use rust_xlsxwriter::{Format, Workbook};
 
 use crate::{cut_off, exit::Failure, output::csv_writer::CsvWriter};
@@ -41,7 +41,12 @@ impl Destination {
                 !(xlsx && io::stdout().is_terminal()),
                 refuse("a terminal cannot show a workbook".into())
             );
-            return Ok((Destination(None), Box::new(io::stdout())));
+            // A pipe gets the exact text, because a program reads it.
+            let out: Box<dyn Write + Send> = match io::stdout().is_terminal() {
+                true => Box::new(Escaping::new(io::stdout())),
+                false => Box::new(io::stdout()),
+            };
+            return Ok((Destination(None), out));
         };
         ensure!(
             file.file_name().is_some(),

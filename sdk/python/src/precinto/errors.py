@@ -6,6 +6,8 @@ import shlex
 from dataclasses import dataclass
 from enum import StrEnum
 
+from precinto._terminal import single_line
+
 
 class CutOffWarning(UserWarning):
     """A result comes from a node that is cut off from its quorum, so it might lack recent changes."""
@@ -67,7 +69,7 @@ class PrecintoError(Exception):
         maybe_done: bool = False,
         remedy: Remedy | None = None,
     ) -> None:
-        super().__init__(f"{detail} [{code}] {hint}")
+        super().__init__(single_line(f"{detail} [{code}] {hint}"))
         self.code = code
         self.detail = detail
         """A description of this failure."""

@@ -5,7 +5,6 @@ The exit status is 0 on success, 1 if a file is invalid (its problems are listed
 
 from __future__ import annotations
 
-import io
 import logging
 import sys
 from argparse import Namespace
@@ -16,6 +15,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
+from precinto._terminal import run_command
 from precinto.annotations import (
     Adjudicator,
     AnnotationError,
@@ -331,7 +331,4 @@ _COMMANDS = {
 }
 
 if __name__ == "__main__":
-    if isinstance(sys.stdout, io.TextIOWrapper):
-        # Escape the characters of a label that the terminal's encoding lacks.
-        sys.stdout.reconfigure(errors="backslashreplace")
-    sys.exit(main(sys.argv[1:]))
+    run_command(main)

@@ -6,8 +6,6 @@ The exit status is 0 on success, 1 on failure, 2 for a usage error, and 130 afte
 from __future__ import annotations
 
 import argparse
-import io
-import sys
 import warnings
 from collections.abc import Callable
 from functools import partial
@@ -15,6 +13,7 @@ from importlib import import_module
 from pathlib import Path
 
 from precinto import CutOffWarning
+from precinto._terminal import run_command
 from precinto.federation import MIN_SCANS
 from precinto.records.options import add_node, seconds
 from precinto.training.__main__ import add_features, run
@@ -103,8 +102,6 @@ def _parser() -> argparse.ArgumentParser:
 
 
 if __name__ == "__main__":
-    if isinstance(sys.stdout, io.TextIOWrapper):
-        sys.stdout.reconfigure(errors="backslashreplace")
     # Suppress the warning: if the node is cut off, the agreement check fails with a clearer error.
     warnings.simplefilter("ignore", CutOffWarning)
-    sys.exit(main(sys.argv[1:]))
+    run_command(main)

@@ -7,7 +7,6 @@ The exit status is 0 on success, 1 if the result is incomplete, empty or failed,
 from __future__ import annotations
 
 import argparse
-import io
 import json
 import re
 import sys
@@ -15,6 +14,7 @@ from decimal import Decimal
 from pathlib import Path
 
 from precinto import Client, PrecintoError
+from precinto._terminal import run_command
 from precinto.library.building import build
 from precinto.library.intake import command as intake
 from precinto.library.intake.options import DESCRIPTION, add_options
@@ -121,7 +121,4 @@ def _parse_share(text: str) -> Decimal:
 
 
 if __name__ == "__main__":
-    if isinstance(sys.stdout, io.TextIOWrapper):
-        # Escape the characters of a path that the terminal's encoding lacks.
-        sys.stdout.reconfigure(errors="backslashreplace")
-    sys.exit(main(sys.argv[1:]))
+    run_command(main)

@@ -10,6 +10,7 @@ import sys
 from argparse import Namespace
 
 from precinto import Client, PrecintoError
+from precinto._terminal import run_command
 from precinto.records.comparison import compare, scope
 from precinto.records.exporting import export
 from precinto.records.importing import run_import
@@ -65,4 +66,4 @@ def _verify(args: Namespace) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    run_command(main)

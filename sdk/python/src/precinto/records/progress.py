@@ -8,6 +8,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import TypeVar
 
+from precinto._terminal import overwrite_line
+
 REFRESH = 0.1
 """Minimum interval between updates of the progress line, in seconds, so that it stays readable."""
 
@@ -31,9 +33,9 @@ def shown(what: str, items: Iterable[T], total: int) -> Iterator[T]:
                 last_update = now
                 rate = done_count / max(now - started_at, 0.001)
                 seconds_left = (total - done_count) / rate
-                _write(f"{what} {done_count}/{total} ({rate:.0f}/s, {seconds_left:.0f} s left)")
+                overwrite_line(f"{what} {done_count}/{total} ({rate:.0f}/s, {seconds_left:.0f} s left)")
     finally:
-        _write("")
+        overwrite_line("")
 
 
 @contextmanager
@@ -42,17 +44,11 @@ def status_line(line: str) -> Iterator[None]:
     if not sys.stderr.isatty():
         yield
         return
-    _write(line)
+    overwrite_line(line)
     try:
         yield
     finally:
-        _write("")
-
-
-def _write(line: str) -> None:
-    """Overwrites the previous line, which may have been longer."""
-    sys.stderr.write(f"\r\x1b[K{line}")
-    sys.stderr.flush()
+        overwrite_line("")
 
 
 def show_problems(problems: Sequence[str]) -> None:

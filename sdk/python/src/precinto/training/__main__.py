@@ -6,7 +6,6 @@ The exit status is 0 on success, 1 on failure, 2 for a usage error, and 130 afte
 from __future__ import annotations
 
 import argparse
-import io
 import json
 import sys
 from collections.abc import Callable
@@ -14,6 +13,7 @@ from contextlib import suppress
 from importlib.util import find_spec
 from pathlib import Path
 
+from precinto._terminal import run_command
 from precinto.errors import PrecintoError
 from precinto.training import TrainingError
 
@@ -187,7 +187,4 @@ def _megapixels(text: str) -> float:
 
 
 if __name__ == "__main__":
-    if isinstance(sys.stdout, io.TextIOWrapper):
-        # Escape the characters of a path that the terminal's encoding lacks.
-        sys.stdout.reconfigure(errors="backslashreplace")
-    sys.exit(main(sys.argv[1:]))
+    run_command(main)

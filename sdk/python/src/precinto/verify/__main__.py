@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import argparse
 import json
-import sys
 from dataclasses import replace
 from datetime import UTC, date, datetime, time
 from pathlib import Path
 
+from precinto._terminal import run_command
 from precinto.aeo_types import AeoType, Role
 from precinto.signer import read_secret
 from precinto.verify import MAX_LIST_BYTES, BenefitQuestion, ProofError, Trust, verify, verify_list
@@ -179,4 +179,4 @@ def _parse_time(text: str) -> datetime:
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    run_command(main)
