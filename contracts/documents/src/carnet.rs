@@ -1,68 +1,30 @@
-//! Movements of goods under ATA carnets. Each piece is in exactly one place: a member's country, or
-//! en route.
+//! The methods that record and cancel movements of goods under ATA carnets.
 //!
 //! A carnet's *general list* names its items, and the number of pieces of each. A *voucher* is the
 //! sheet of the carnet on which customs records one border crossing.
 
-use alloc::{format, vec, vec::Vec};
+use alloc::{format, vec::Vec};
 
 use precinto_contract::{
-    Host, Rejection, Result, author, bad_argument, decode_args, decode_stored, encode_result, scan,
+    Host, Rejection, Result, author, bad_argument, decode_args, encode_result,
 };
 use precinto_protocol::{
     aeo::Date,
     cbor,
     documents::{
-        CancelMovement, Document, DocumentKind, Issue, ItemQuantity, Move, MoveWithVoucher, Moved,
-        Movement, MovementNote, Stock, carnet::ON_ITS_WAY,
+        CancelMovement, Document, DocumentKind, Move, MoveWithVoucher, Moved, Movement,
+        MovementNote, carnet::ON_ITS_WAY,
     },
-    hash::Hash,
 };
 
-use crate::{code, keys, record};
-
-/// Maximum number of items in a carnet's general list, so that a movement of all items fits into an
-/// event. Split a longer list into several carnets, or group its items.
-pub const MAX_ITEMS: usize = 400;
-
-/// Stores the goods of a new carnet, all located in the issuer's country.
-pub(crate) fn create_stocks(host: &mut dyn Host, issuer: &str, issue: &Issue) -> Result<()> {
-    let Issue { digest, valid_from, items, .. } = issue;
-    if !(1..=MAX_ITEMS).contains(&items.len()) || items.contains(&0) {
-        return Err(bad_argument(
-            "items",
-            "must list 1 to 400 items, each with at least one piece",
-        ));
-    }
-    let home = Stock { since: *valid_from, pieces: items.clone() };
-    host.write(&keys::stock(digest, issuer), &home);
-    host.write(&keys::stock(digest, ON_ITS_WAY), &empty_stock(items.len()));
-    Ok(())
-}
-
-/// Transfers the goods of a replaced carnet to its replacement. The goods keep their locations.
-pub(crate) fn carry_over(host: &mut dyn Host, replaced: &Hash, replacement: &Issue) -> Result<()> {
-    if !replacement.items.is_empty() {
-        return Err(bad_argument(
-            "items",
-            "must be empty: the goods are carried over from the replaced carnet",
-        ));
-    }
-    for (key, stock) in scan::all(host, &keys::stocks(replaced)) {
-        let place = key.components().last().unwrap_or_default();
-        host.set(&keys::stocks(&replacement.digest).with(place), &stock);
-        host.remove(&key);
-    }
-    // Copy the daily stock changes too. A movement under the new carnet may be dated before the
-    // replacement, and checking such a movement needs the stock on its day.
-    for (key, change) in scan::all(host, &keys::daily_changes(replaced)) {
-        let place_and_day = key.components().skip(2);
-        let new_key = place_and_day
-            .fold(keys::daily_changes(&replacement.digest), |key, next| key.with(next));
-        host.set(&new_key, &change);
-    }
-    Ok(())
-}
+use crate::{
+    code,
+    exits::{self, MatchedExit},
+    keys,
+    logs::{load_movement, load_notes},
+    record,
+    stock::{self, Shift, pieces_of, shortage_rejection},
+};
 
 /// `move`: records that goods crossed the border of the author's member.
 pub(crate) fn record_movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
@@ -81,8 +43,16 @@ pub(crate) fn record_movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8
     let moved = Moved { member, movement: args };
     check_repetition(host, &carnet, &moved, voucher)?;
     let (from, to) = route(&moved);
-    move_pieces(host, from, to, &moved.movement, shortage_rejection)?;
     let number = host.append(&keys::movements(&carnet.digest), &moved);
+    let matched = match moved.movement.movement {
+        Movement::Export => Vec::new(),
+        Movement::ReExport => exits::match_exit(host, &moved, number)?,
+        Movement::Import | Movement::ReImport => {
+            exits::infer(host, &carnet.issuer, &moved, number)?;
+            Vec::new()
+        }
+    };
+    move_pieces(host, from, to, &moved.movement, &matched, shortage_rejection)?;
     if let Some(voucher) = voucher {
         host.append(&keys::notes(&carnet.digest), &MovementNote::Voucher(number, voucher));
     }
@@ -114,13 +84,15 @@ pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     let (from, to) = route(&moved);
     let goods = Move { carnet: newest_carnet.digest, ..moved.movement.clone() };
-    move_pieces(host, to, from, &goods, |_, item, pieces, available| {
+    let matched = exits::unmatch_exit(host, &carnet, number)?;
+    move_pieces(host, to, from, &goods, &matched, |_, item, pieces, available| {
         let missing_pieces = pieces - available;
         let message = format!(
             "item {item}: later movements depend on {missing_pieces} of the {pieces} piece(s)"
         );
         Rejection::new(code::MOVEMENT_NOT_CANCELLABLE, message)
     })?;
+    exits::restore_sources(host, &carnet, number, &goods)?;
     host.append(&keys::notes(&carnet), &MovementNote::Cancelled(number));
     host.publish("documents.movement-cancelled", &moved);
     encode_result(&())
@@ -134,18 +106,32 @@ fn route(moved: &Moved) -> (&str, &str) {
     }
 }
 
-fn load_movement(host: &dyn Host, carnet: &Hash, number: u64) -> Result<Moved> {
-    let entry =
-        number.checked_sub(1).and_then(|index| host.log_read(&keys::movements(carnet), index));
-    let entry = entry.ok_or_else(|| {
-        Rejection::new(code::UNKNOWN_MOVEMENT, format!("the document has no movement {number}"))
-    })?;
-    decode_stored(&entry.payload)
-}
-
-fn load_notes(host: &dyn Host, carnet: &Hash) -> Result<Vec<MovementNote>> {
-    let log = scan::log_page(host, &keys::notes(carnet), 0, u32::MAX);
-    log.iter().map(|entry| decode_stored(&entry.payload)).collect()
+/// Moves the goods of `args` from one place to another. The pieces in `matched` move only until the
+/// day of their entry, because that entry accounts for them from then on. If too few pieces are
+/// available, `shortage` builds the rejection from the movement, the item number, and the requested
+/// and available quantities.
+fn move_pieces(
+    host: &mut dyn Host,
+    from: &str,
+    to: &str,
+    args: &Move,
+    matched: &[MatchedExit],
+    shortage: fn(&Move, u32, u32, u32) -> Rejection,
+) -> Result<()> {
+    let mut unmoved = args.goods.clone();
+    let mut parts = matched.iter();
+    loop {
+        let part = parts.next();
+        let goods = part.map_or(&unmoved, |it| &it.note.goods);
+        let until = part.map(|it| it.entry_day);
+        let shift = Shift { carnet: &args.carnet, from, to, day: args.day, until, goods };
+        shift.apply(host, &|item, available| {
+            let pieces = pieces_of(&args.goods, item);
+            shortage(args, item, pieces, pieces - pieces_of(&unmoved, item) + available)
+        })?;
+        let Some(part) = part else { return Ok(()) };
+        stock::take(&mut unmoved, &part.note.goods);
+    }
 }
 
 /// Refuses a duplicate movement. With a voucher number, a movement is a duplicate if the member has
@@ -232,103 +218,4 @@ fn check_movement(carnet: &Document, args: &Move, today: Date) -> Result<()> {
         ));
     }
     Ok(())
-}
-
-/// Moves goods from one place to another. If too few pieces are available, `shortage` builds the
-/// rejection from the movement, the item number, and the requested and available quantities.
-fn move_pieces(
-    host: &mut dyn Host,
-    from: &str,
-    to: &str,
-    args: &Move,
-    shortage: fn(&Move, u32, u32, u32) -> Rejection,
-) -> Result<()> {
-    let key = |place: &str| keys::stock(&args.carnet, place);
-    let source = host.read::<Stock>(&key(from))?;
-    let target = host.read::<Stock>(&key(to))?;
-    // At least one of the two stocks exists: every movement starts or ends en route, and the
-    // en-route stock is created with the carnet.
-    let item_count = source.as_ref().or(target.as_ref()).map_or(0, |stock| stock.pieces.len());
-    let mut source = source.unwrap_or_else(|| empty_stock(item_count));
-    let mut target = target.unwrap_or_else(|| empty_stock(item_count));
-    let available = available_pieces(host, from, &source, args)?;
-    for &ItemQuantity { item, pieces } in &args.goods {
-        let index = (item as usize).wrapping_sub(1);
-        let (Some(in_source), Some(in_target)) =
-            (source.pieces.get_mut(index), target.pieces.get_mut(index))
-        else {
-            let message = format!("item {item}: the general list has items 1 to {item_count}");
-            return Err(Rejection::new(code::UNKNOWN_ITEM, message));
-        };
-        if pieces > available[index] {
-            return Err(shortage(args, item, pieces, available[index]));
-        }
-        *in_source -= pieces;
-        *in_target += pieces;
-    }
-    target.since = target.since.min(args.day);
-    host.write(&key(from), &source);
-    host.write(&key(to), &target);
-    record_daily_change(host, from, item_count, args, u32::wrapping_sub)?;
-    record_daily_change(host, to, item_count, args, u32::wrapping_add)
-}
-
-/// Returns, for each item, the number of pieces that may leave `place` on the movement's day. A
-/// movement can be backdated, and must not take pieces that a later movement has used. The result
-/// is therefore the lowest stock at the end of that day or of any later day.
-fn available_pieces(host: &dyn Host, place: &str, stock: &Stock, args: &Move) -> Result<Vec<u32>> {
-    let day_key = keys::daily_change(&args.carnet, place, args.day);
-    let changes = scan::all(host, &keys::daily_changes(&args.carnet).with(place));
-    let mut in_stock = stock.pieces.clone();
-    let mut available = stock.pieces.clone();
-    // Undo the daily changes, newest first.
-    for (_, change) in changes.iter().rev().take_while(|(later, _)| *later > day_key) {
-        let change: Vec<u32> = decode_stored(change)?;
-        for ((in_stock, available), change) in in_stock.iter_mut().zip(&mut available).zip(change) {
-            *in_stock = in_stock.wrapping_sub(change);
-            *available = (*available).min(*in_stock);
-        }
-    }
-    Ok(available)
-}
-
-/// Adds a movement to the net change of the stock in `place` on the movement's day. A negative
-/// change is stored modulo 2^32, which is unambiguous because no place holds that many pieces.
-fn record_daily_change(
-    host: &mut dyn Host,
-    place: &str,
-    item_count: usize,
-    args: &Move,
-    change: fn(u32, u32) -> u32,
-) -> Result<()> {
-    let key = keys::daily_change(&args.carnet, place, args.day);
-    let mut changes = host.read::<Vec<u32>>(&key)?.unwrap_or_else(|| vec![0; item_count]);
-    for &ItemQuantity { item, pieces } in &args.goods {
-        let item_change = &mut changes[item as usize - 1];
-        *item_change = change(*item_change, pieces);
-    }
-    host.write(&key, &changes);
-    Ok(())
-}
-
-/// Returns the stock of a place that no goods have reached yet.
-fn empty_stock(item_count: usize) -> Stock {
-    Stock { since: Date::LAST, pieces: vec![0; item_count] }
-}
-
-/// Builds the rejection of a movement that needs more pieces than its source holds.
-fn shortage_rejection(args: &Move, item: u32, pieces: u32, available: u32) -> Rejection {
-    let (code, place) = match (args.movement, available) {
-        (Movement::Export, _) => (code::EXPORT_EXCEEDS_LIST, "in the home country"),
-        (Movement::Import, 0) => (code::IMPORT_BEFORE_EXPORT, "en route"),
-        (Movement::Import, _) => (code::IMPORT_EXCEEDS_EXPORT, "en route"),
-        (Movement::ReExport, 0) => (code::RE_EXPORT_BEFORE_IMPORT, "in the country"),
-        (Movement::ReExport, _) => (code::RE_EXPORT_EXCEEDS_IMPORT, "in the country"),
-        (Movement::ReImport, 0) => (code::RE_IMPORT_BEFORE_EXPORT, "en route home"),
-        (Movement::ReImport, _) => (code::RE_IMPORT_EXCEEDS_EXPORT, "en route home"),
-    };
-    let Move { movement, day, .. } = args;
-    let message =
-        format!("item {item}: cannot {movement} {pieces} piece(s) on {day}: {available} {place}");
-    Rejection::new(code, message)
 }

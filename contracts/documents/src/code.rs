@@ -11,7 +11,7 @@ pub const NOT_THE_ISSUER: &str = "not-the-issuer";
 pub const DOCUMENT_REVOKED: &str = "document-revoked";
 /// The document was replaced by another one.
 pub const DOCUMENT_REPLACED: &str = "document-replaced";
-/// The title was surrendered to the issuer, so the document can only be replaced.
+/// The title was surrendered to the issuer, so the document can only be replaced or made void.
 pub const DOCUMENT_SURRENDERED: &str = "document-surrendered";
 
 /// The document is not a document of title (one that gives the right to the goods), so it has no
@@ -37,7 +37,8 @@ pub const OUTSIDE_VALIDITY: &str = "outside-validity";
 pub const WRONG_COUNTRY: &str = "wrong-country";
 /// The export has more pieces than are in the issuer's country.
 pub const EXPORT_EXCEEDS_LIST: &str = "export-exceeds-list";
-/// No piece of the item was exported and en route on the day of the import.
+/// No piece of the item was exported and en route on the day of the import, and the country that
+/// the pieces left is not certain.
 pub const IMPORT_BEFORE_EXPORT: &str = "import-before-export";
 /// The import has more pieces than are en route.
 pub const IMPORT_EXCEEDS_EXPORT: &str = "import-exceeds-export";
@@ -45,7 +46,8 @@ pub const IMPORT_EXCEEDS_EXPORT: &str = "import-exceeds-export";
 pub const RE_EXPORT_BEFORE_IMPORT: &str = "re-export-before-import";
 /// The re-export has more pieces than are in the member's country.
 pub const RE_EXPORT_EXCEEDS_IMPORT: &str = "re-export-exceeds-import";
-/// No piece of the item was en route home on that day: the export or the re-export is missing.
+/// No piece of the item was en route home on that day, and the country that the pieces left is not
+/// certain.
 pub const RE_IMPORT_BEFORE_EXPORT: &str = "re-import-before-export";
 /// The re-import has more pieces than are en route home.
 pub const RE_IMPORT_EXCEEDS_EXPORT: &str = "re-import-exceeds-export";

@@ -7,11 +7,14 @@ use alloc::vec::Vec;
 
 use precinto_contract::{Host, Rejection, Result, author, bad_argument, decode_args};
 use precinto_protocol::{
-    documents::{Document, DocumentAction, DocumentKind, DocumentStatus, Issue, Replace, Revoke},
+    documents::{
+        Document, DocumentAction, DocumentKind, DocumentStatus, Issue, Replace, Revoke,
+        RevokeReason,
+    },
     hash::Hash,
 };
 
-use crate::{carnet, code, fields, keys, record, title};
+use crate::{code, fields, keys, record, stock, title};
 
 /// `issue`: the author's member issues a document.
 pub(crate) fn issue(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
@@ -23,7 +26,10 @@ pub(crate) fn issue(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Revoke { document, reason } = decode_args(args)?;
     let document = record::load_own(host, &document)?;
-    record::check_in_force(&document)?;
+    // Error and fraud also change the past, so they may follow any status except each other.
+    if !reason.makes_void() || document.reason.is_some_and(RevokeReason::makes_void) {
+        record::check_in_force(&document)?;
+    }
     let revoked = Document { status: DocumentStatus::Revoked, reason: Some(reason), ..document };
     record::store(host, DocumentAction::Revoke, revoked)
 }
@@ -67,8 +73,8 @@ fn add(host: &mut dyn Host, issue: Issue, replaces: Option<Hash>) -> Result<Vec<
     }
     match replaces {
         _ if issue.kind != DocumentKind::AtaCarnet => {}
-        None => carnet::create_stocks(host, &issuer, &issue)?,
-        Some(replaced) => carnet::carry_over(host, &replaced, &issue)?,
+        None => stock::create(host, &issuer, &issue)?,
+        Some(replaced) => stock::carry_over(host, &replaced, &issue)?,
     }
     let title =
         issue.holder.map(|holder| title::create(host, &issue.digest, holder)).transpose()?;

@@ -5,7 +5,7 @@
 use precinto_contract::Key;
 use precinto_protocol::{
     aeo::Date,
-    documents::{DOCUMENT, Document, HELD, HISTORY, ISSUED, MOVEMENTS, NOTES, STOCK},
+    documents::{DOCUMENT, Document, HELD, HISTORY, ISSUED, MOVEMENTS, NOTES, STOCK, exits::EXITS},
     hash::Hash,
 };
 
@@ -70,4 +70,9 @@ pub(crate) fn movements(carnet: &Hash) -> Key {
 /// The record log of notes about a carnet's movements.
 pub(crate) fn notes(carnet: &Hash) -> Key {
     movements(carnet).with(NOTES)
+}
+
+/// The record log of notes about the exits that a carnet's movements lack.
+pub(crate) fn exit_notes(carnet: &Hash) -> Key {
+    Key::new(EXITS).with(carnet.as_bytes())
 }

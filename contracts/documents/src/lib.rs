@@ -13,19 +13,22 @@
 //!                    v        replace       ^
 //!               surrendered ----------------'
 //! ```
-//! Expiry is not recorded: it follows from the validity period and the time of the query.
+//! A revocation for error or fraud makes the document *void*: it was never valid. Such a revocation
+//! may also follow a replacement, a surrender or another revocation, and is final. Expiry is not
+//! recorded: it follows from the validity period and the time of the query.
 //!
 //! Two kinds of document have more state. A *title* (a bill of lading) has a holder, which is a
 //! trader's key. A transfer needs the signatures of that key and of the next holder. An *ATA
 //! carnet* lists goods, and each piece is in one place. A movement takes pieces from one place to
-//! another, and is rejected if the pieces are not there. A revoked carnet stays revoked, but can be
-//! replaced once, so that its goods can return.
+//! another, and is rejected if the pieces are not there. An entry may take pieces from a country
+//! that recorded no re-export, if they can have come from nowhere else. A revoked carnet stays
+//! revoked, but can be replaced once, so that its goods can return.
 //!
 //! Methods: `issue`, `revoke`, `replace` (by the issuer); `transfer`, `surrender` (signed by the
 //! holder, submitted by any member); `move`, `cancel-movement` (by the member whose border the
 //! goods cross). Queries: `document`, `history`, `issued`, `held`, `carnet`, `movements`,
-//! `movement-notes`. Arguments and results are defined in [`precinto_protocol::documents`],
-//! rejection codes in [`code`].
+//! `movement-notes`, `exit-notes`. Arguments and results are defined in
+//! [`precinto_protocol::documents`], rejection codes in [`code`].
 //!
 //! # Invariants
 //! * From its issue on, a title has exactly one holder: a key, or the issuer after the surrender.
@@ -43,14 +46,17 @@ extern crate alloc;
 
 mod carnet;
 pub mod code;
+mod exits;
 mod fields;
 mod issuer;
 mod keys;
+mod logs;
 mod queries;
 mod record;
+mod stock;
 mod title;
 
-pub use carnet::MAX_ITEMS;
+pub use stock::MAX_ITEMS;
 
 use alloc::vec::Vec;
 
@@ -82,6 +88,7 @@ impl Contract for Documents {
             "carnet" => queries::carnet(host, args),
             "movements" => queries::log(host, args, keys::movements),
             "movement-notes" => queries::log(host, args, keys::notes),
+            "exit-notes" => queries::log(host, args, keys::exit_notes),
             other => Err(Rejection::unknown_method(other)),
         }
     }

@@ -1,6 +1,6 @@
 //! The contract's read-only queries.
 
-use alloc::{string::String, vec::Vec};
+use alloc::vec::Vec;
 
 use precinto_contract::{
     Host, Key, MAX_PAGE, Rejection, Result, check_member, decode_args, decode_stored,
@@ -9,12 +9,12 @@ use precinto_contract::{
 use precinto_protocol::{
     documents::{
         CarnetAnswer, CarnetQuery, Document, DocumentAnswer, DocumentChange, DocumentPage,
-        DocumentQuery, HeldQuery, HistoryQuery, IssuedQuery, query::PlaceStock,
+        DocumentQuery, HeldQuery, HistoryQuery, IssuedQuery,
     },
     hash::Hash,
 };
 
-use crate::keys;
+use crate::{keys, stock};
 
 /// `document`: looks up a document by its digest. Returns the document and its status, now or at an
 /// earlier time.
@@ -52,8 +52,8 @@ fn document_as_of(host: &dyn Host, digest: &Hash, time_ms: u64) -> Result<Option
     last.map(|it| Ok(decode_stored::<DocumentChange>(&it.payload)?.document)).transpose()
 }
 
-/// `history`, `movements` and `movement-notes`: a page of one of a document's record logs, oldest
-/// first.
+/// `history`, `movements`, `movement-notes` and `exit-notes`: a page of one of a document's record
+/// logs, oldest first.
 pub(crate) fn log(host: &dyn Host, args: &[u8], key: fn(&Hash) -> Key) -> Result<Vec<u8>> {
     let HistoryQuery { document, from } = decode_args(args)?;
     encode_result(&scan::log_page(host, &key(&document), from, MAX_PAGE))
@@ -89,12 +89,5 @@ fn page_from_index(host: &dyn Host, index: &Key, after: &[u8], limit: u32) -> Re
 /// `carnet`: where the goods of an ATA carnet are.
 pub(crate) fn carnet(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let CarnetQuery { carnet } = decode_args(args)?;
-    let mut places = Vec::new();
-    for (key, stock) in scan::all(host, &keys::stocks(&carnet)) {
-        let place = key.components().last().unwrap_or_default();
-        let place = String::from_utf8(place)
-            .map_err(|_| Rejection::new(Rejection::CORRUPT_STATE, "invalid stored location"))?;
-        places.push(PlaceStock { place, stock: decode_stored(&stock)? });
-    }
-    encode_result(&CarnetAnswer { places })
+    encode_result(&CarnetAnswer { places: stock::places(host, &carnet)? })
 }

@@ -34,10 +34,9 @@ pub(crate) fn check_in_force(document: &Document) -> Result<()> {
         DocumentStatus::Valid => return Ok(()),
         DocumentStatus::Revoked => (code::DOCUMENT_REVOKED, "the document is permanently revoked"),
         DocumentStatus::Replaced => (code::DOCUMENT_REPLACED, "the document has been replaced"),
-        DocumentStatus::Surrendered => (
-            code::DOCUMENT_SURRENDERED,
-            "the title was surrendered: the document can only be replaced",
-        ),
+        DocumentStatus::Surrendered => {
+            (code::DOCUMENT_SURRENDERED, "the title was surrendered to the issuer")
+        }
     };
     Err(Rejection::new(code, message))
 }

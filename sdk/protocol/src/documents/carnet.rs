@@ -10,6 +10,9 @@
 //!       <------------    way   <------------   country
 //!         re-import               re-export
 //! ```
+//!
+//! If a re-export was not recorded, the next entry into another country also takes the pieces out
+//! of the country that they left.
 
 use alloc::vec::Vec;
 

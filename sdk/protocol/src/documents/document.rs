@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use minicbor::{Decode, Encode};
 
-use super::{FirstHolder, Title};
+use super::{FirstHolder, Title, title::ISSUER};
 use crate::{aeo::Date, hash::Hash, identity::MemberId, names::named, transaction::TransactionId};
 
 named! {
@@ -75,6 +75,14 @@ named! {
     }
 }
 
+impl RevokeReason {
+    /// Whether this reason makes a document *void*, which means that it was never valid.
+    #[doc(hidden)]
+    pub fn makes_void(self) -> bool {
+        matches!(self, RevokeReason::Error | RevokeReason::Fraud)
+    }
+}
+
 /// A document as last recorded.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Document {
@@ -133,6 +141,18 @@ impl Document {
             DocumentStatus::Valid => DocumentStanding::Valid,
         }
     }
+
+    /// Returns the holder's key; `None` if the document has no title, or if it was surrendered.
+    #[doc(hidden)]
+    pub fn holder(&self) -> Option<[u8; 32]> {
+        self.title.as_ref().map(|title| title.holder).filter(|holder| *holder != ISSUER)
+    }
+
+    /// Returns the holder of `latest`, a later state of this document, if that is another key.
+    #[doc(hidden)]
+    pub fn later_holder(&self, latest: &Document) -> Option<[u8; 32]> {
+        latest.holder().filter(|holder| self.holder() != Some(*holder))
+    }
 }
 
 named! {
@@ -188,7 +208,8 @@ pub struct Issue {
     pub items: Vec<u32>,
 }
 
-/// Arguments of the method `revoke`.
+/// Arguments of the method `revoke`. A revocation for error or fraud may follow any other status,
+/// and is final. Any other reason needs a document that has not ended.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Revoke {
     /// Digest of the document.

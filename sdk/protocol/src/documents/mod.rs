@@ -19,9 +19,12 @@
 //!   on a day.
 //! * ([`MOVEMENTS`], digest): record log of [`carnet::Moved`].
 //! * ([`MOVEMENTS`], digest, [`NOTES`]): record log of [`MovementNote`]s.
+//! * ("x", digest): record log of notes about the exits that a carnet's movements lack.
 
 pub mod carnet;
 pub mod document;
+#[doc(hidden)]
+pub mod exits;
 mod movements;
 pub mod query;
 pub mod title;

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 
 use minicbor::{Decode, Encode};
 
-use super::{ItemQuantity, Move, Moved, Movement};
+use super::{ItemQuantity, Move, Moved, Movement, exits::ExitNote};
 use crate::{
     aeo::Date,
     cbor::{self, CborError},
@@ -97,6 +97,9 @@ pub struct RecordedMovement {
     pub late: bool,
     /// Time of the cancellation, Unix time in milliseconds.
     pub cancelled_ms: Option<u64>,
+    /// The re-exports that this entry lacks. Only `exits::movements_with_exits` sets this field.
+    #[doc(hidden)]
+    pub missing_exits: Vec<ExitNote>,
 }
 
 /// Returns a carnet's movements with their notes applied. Entries recorded after `known_ms` are
@@ -119,6 +122,7 @@ pub fn movements(
             voucher: None,
             late: false,
             cancelled_ms: None,
+            missing_exits: Vec::new(),
         });
     }
     for entry in notes.iter().filter(|it| it.time_ms <= known_ms) {

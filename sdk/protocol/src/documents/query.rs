@@ -69,7 +69,7 @@ pub fn standing(
     let mut document = decode_document(last)?;
     // A revocation for error or fraud applies at all times. Otherwise, use the entry that was in
     // effect at the effective time.
-    if !matches!(document.reason, Some(RevokeReason::Error | RevokeReason::Fraud)) {
+    if !document.reason.is_some_and(RevokeReason::makes_void) {
         document = decode_document(
             known_entries().rfind(|it| it.time_ms <= as_of.effective_ms).unwrap_or(first),
         )?;

@@ -6,6 +6,7 @@ mod benefits;
 mod bundles;
 mod chain;
 mod completeness;
+mod documents;
 mod evidence;
 mod forgeries;
 mod former;

@@ -104,8 +104,8 @@ fn each_contradiction_has_its_code(ledger: MockLedger) {
     one(&mut ledger, BR, Import, 8).expect("in");
     refused(&mut ledger, BR, ReExport, 9, code::RE_EXPORT_EXCEEDS_IMPORT);
     refused(&mut ledger, CL, ReExport, 1, code::RE_EXPORT_BEFORE_IMPORT);
-    // The goods are still in Brazil.
-    refused(&mut ledger, UY, ReImport, 1, code::RE_IMPORT_BEFORE_EXPORT);
+    refused(&mut ledger, UY, ReImport, 9, code::RE_IMPORT_BEFORE_EXPORT);
+    // The piece may have left Brazil, or Uruguay.
     refused(&mut ledger, CL, Import, 1, code::IMPORT_BEFORE_EXPORT);
 }
 

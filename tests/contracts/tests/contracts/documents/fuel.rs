@@ -70,6 +70,21 @@ fn a_carnet_of_the_longest_list_that_was_everywhere_is_still_of_use() {
 }
 
 #[test]
+fn an_entry_finds_its_source_among_all_countries() {
+    let mut ledger = native();
+    ledger.call(&officer(UY), "issue", &carnet(file(1), &[PIECES; MAX_ITEMS])).expect("issued");
+    ledger.call(&officer(UY), "move", &all(Movement::Export, PIECES)).expect("out");
+    let members = Vec::from_iter((1..MEMBERS).map(|it| officer(&format!("member-{it:09}"))));
+    for member in &members {
+        ledger.call(member, "move", &all(Movement::Import, PIECES)).expect("in, without an exit");
+    }
+    let entry = call(&mut ledger, &officer(UY), "move", &all(Movement::ReImport, PIECES));
+    assert!(entry < CALL_FUEL, "an entry without an exit: {entry}");
+    let exit = call(&mut ledger, &members[0], "move", &all(Movement::ReExport, PIECES));
+    assert!(exit < CALL_FUEL, "one of the missing exits: {exit}");
+}
+
+#[test]
 fn the_search_for_a_repetition_covers_hundreds_of_vouchers() {
     let mut ledger = native();
     ledger.call(&officer(UY), "issue", &carnet(file(1), &[PIECES; MAX_ITEMS])).expect("issued");

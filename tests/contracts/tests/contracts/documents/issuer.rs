@@ -3,17 +3,19 @@
 use documents::code;
 use precinto_contract::{Rejection, testing::MockLedger};
 use precinto_protocol::{
-    aeo::Date,
+    aeo::{AsOf, Date},
     cbor,
     documents::{
-        DocumentAction, DocumentChange, DocumentKind, DocumentStanding, DocumentStatus, Issue,
-        Replace, Revoke, RevokeReason,
+        DocumentAction, DocumentChange, DocumentKind, DocumentStanding, DocumentStatus,
+        HistoryQuery, Issue, Replace, Revoke, RevokeReason, standing,
     },
     hash::Hash,
+    state::RecordLogEntry,
 };
 
 use super::{
-    BR, UY, answer, bill, carnet, code_of, date, document, file, issue, native_and_wasm, officer,
+    BR, UY, answer, ask, bill, carnet, code_of, date, document, file, issue, native_and_wasm,
+    officer, titles::surrender,
 };
 
 native_and_wasm![
@@ -23,6 +25,7 @@ native_and_wasm![
     one_file_is_issued_once_by_whoever,
     only_the_issuer_revokes_and_replaces,
     what_ended_stays_so,
+    error_and_fraud_follow_any_other_status_and_are_final,
     a_replacement_and_what_it_replaces_name_each_other,
     fields_must_fit_the_kind,
     a_call_needs_an_author,
@@ -105,10 +108,58 @@ fn what_ended_stays_so(mut ledger: MockLedger) {
     for (document, expected) in
         [(file(1), code::DOCUMENT_REVOKED), (file(2), code::DOCUMENT_REPLACED)]
     {
-        assert_eq!(code_of(ledger.call(&uy, "revoke", &revoke(document))), expected);
+        let lost = Revoke { document, reason: RevokeReason::Lost };
+        assert_eq!(code_of(ledger.call(&uy, "revoke", &lost)), expected);
         let by = Replace { document, by: issue(file(4), ORIGIN) };
         assert_eq!(code_of(ledger.call(&uy, "replace", &by)), expected);
     }
+}
+
+fn error_and_fraud_follow_any_other_status_and_are_final(mut ledger: MockLedger) {
+    let uy = officer(UY);
+    for (first, reason) in [(10, RevokeReason::Error), (20, RevokeReason::Fraud)] {
+        let [replaced, revoked, surrendered, replacement] = [0, 1, 2, 3].map(|it| file(first + it));
+        for args in [issue(replaced, ORIGIN), issue(revoked, ORIGIN), bill(&ledger, surrendered, 1)]
+        {
+            ledger.call(&uy, "issue", &args).expect("issued");
+        }
+        let day_of_import = ledger.time_ms;
+        ledger.time_ms += 1;
+        let by = Replace { document: replaced, by: issue(replacement, ORIGIN) };
+        ledger.call(&uy, "replace", &by).expect("replaced");
+        let request = Revoke { document: revoked, reason: RevokeReason::Request };
+        ledger.call(&uy, "revoke", &request).expect("revoked");
+        surrender(&mut ledger, surrendered, 1, 1).expect("surrendered");
+
+        for document in [replaced, revoked, surrendered] {
+            let void = Revoke { document, reason };
+            assert_eq!(code_of(ledger.call(&officer(BR), "revoke", &void)), code::NOT_THE_ISSUER);
+            ledger.call(&uy, "revoke", &void).expect("declared void");
+            let history: Vec<RecordLogEntry> =
+                ask(&ledger, "history", &HistoryQuery { document, from: 0 });
+            let as_of = AsOf { effective_ms: day_of_import, recorded_ms: u64::MAX };
+            let then = standing(&history, as_of).unwrap().unwrap();
+            assert_eq!(
+                (then.standing, then.document.reason),
+                (DocumentStanding::Revoked, Some(reason))
+            );
+            for &reason in RevokeReason::ALL {
+                let again = ledger.call(&uy, "revoke", &Revoke { document, reason });
+                assert_eq!(code_of(again), code::DOCUMENT_REVOKED);
+            }
+            let by = Replace { document, by: issue(file(99), ORIGIN) };
+            assert_eq!(code_of(ledger.call(&uy, "replace", &by)), code::DOCUMENT_REVOKED);
+        }
+        assert_eq!(document(&ledger, replaced).replaced_by, Some(replacement));
+        assert_eq!(document(&ledger, replacement).status, DocumentStatus::Valid);
+    }
+
+    ledger.call(&uy, "issue", &carnet(file(1), &[1])).expect("issued");
+    let by = |number| Replace { document: file(1), by: carnet(file(number), &[]) };
+    ledger.call(&uy, "replace", &by(2)).expect("replaced");
+    ledger.call(&uy, "revoke", &revoke(file(1))).expect("declared void");
+    let again = ledger.call(&uy, "replace", &by(3));
+    assert_eq!(code_of(again), code::DOCUMENT_REVOKED, "the goods are under the replacement");
 }
 
 fn a_replacement_and_what_it_replaces_name_each_other(mut ledger: MockLedger) {

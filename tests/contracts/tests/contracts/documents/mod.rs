@@ -1,6 +1,7 @@
 //! Tests of the contract `documents`. Each test runs natively and on the built module.
 
 mod carnets;
+mod exits;
 mod fuel;
 mod issuer;
 mod manifest;

@@ -130,28 +130,51 @@ fn crossings() -> impl Strategy<Value = Vec<Crossing>> {
     prop::collection::vec((movement, abroad, goods), 0..60)
 }
 
-/// Moves pieces one by one. If there are too few, reports the available number.
-fn carry(
-    pieces: &mut [Vec<&'static str>],
-    from: &str,
-    to: &'static str,
-    goods: &[(u32, u32)],
-) -> Result<(), usize> {
-    for &(item, wanted) in goods {
-        let of_item = &mut pieces[item as usize - 1];
-        let there = of_item.iter().filter(|place| **place == from).count();
-        if there < wanted as usize {
-            return Err(there);
+/// The location of each piece by item, and the member and the item of each piece whose exit is
+/// missing.
+#[derive(Clone)]
+struct GoodsModel {
+    pieces: Vec<Vec<&'static str>>,
+    missing_exits: Vec<(&'static str, u32)>,
+}
+
+impl GoodsModel {
+    /// Moves the pieces of one item. If there are too few, reports whether there are any.
+    fn cross(&mut self, from: &str, to: &'static str, item: u32, pieces: u32) -> Result<(), bool> {
+        let missing_before = self.missing_exits.len();
+        for _ in 0..pieces {
+            if let Some(index) = self.missing_exits.iter().position(|it| *it == (from, item)) {
+                self.missing_exits.remove(index);
+            }
         }
-        let moving = of_item.iter_mut().filter(|place| **place == from).take(wanted as usize);
+        let matched = missing_before - self.missing_exits.len();
+        let wanted = pieces as usize - matched;
+        let of_item = &mut self.pieces[item as usize - 1];
+        let there = of_item.iter().filter(|place| **place == from).count();
+        let mut elsewhere =
+            Vec::from_iter(of_item.iter_mut().filter(|it| **it != from && **it != to));
+        if there < wanted {
+            let lacking = wanted - there;
+            let is_certain = elsewhere.len() == lacking
+                || (elsewhere.len() > lacking && elsewhere.iter().all(|it| *it == elsewhere[0]));
+            if from != ON_ITS_WAY || !is_certain || elsewhere.iter().any(|it| **it == UY) {
+                return Err(matched + there > 0);
+            }
+            for place in elsewhere.drain(..lacking) {
+                self.missing_exits.push((*place, item));
+                *place = ON_ITS_WAY;
+            }
+        }
+        let moving = of_item.iter_mut().filter(|place| **place == from).take(wanted);
         moving.for_each(|place| *place = to);
+        Ok(())
     }
-    Ok(())
 }
 
 fn check_goods(mut ledger: MockLedger, crossings: Vec<Crossing>) -> Result<(), TestCaseError> {
     ledger.call(&officer(UY), "issue", &carnet(file(1), &LISTED)).expect("issued");
-    let mut pieces: Vec<Vec<&str>> = LISTED.map(|count| vec![UY; count as usize]).into();
+    let pieces = LISTED.map(|count| vec![UY; count as usize]).into();
+    let mut model = GoodsModel { pieces, missing_exits: Vec::new() };
     for (voucher, (movement, abroad, goods)) in (1..).zip(crossings) {
         let (member, from, to, none, few) = match movement {
             Movement::Export => {
@@ -170,21 +193,23 @@ fn check_goods(mut ledger: MockLedger, crossings: Vec<Crossing>) -> Result<(), T
                 (UY, ON_ITS_WAY, UY, codes.0, codes.1)
             }
         };
-        let mut after = pieces.clone();
-        let expected = match carry(&mut after, from, to, &goods) {
+        let mut after = model.clone();
+        let outcome =
+            goods.iter().try_for_each(|&(item, count)| after.cross(from, to, item, count));
+        let expected = match outcome {
             Ok(()) => {
-                pieces = after;
+                model = after;
                 None
             }
-            Err(0) => Some(none),
-            Err(_) => Some(few),
+            Err(false) => Some(none),
+            Err(true) => Some(few),
         };
         let result = cross(&mut ledger, 1, (member, movement, "2026-01-01"), &goods, Some(voucher));
         let refusal = result.err().map(|it| it.code);
         prop_assert_eq!(refusal.as_deref(), expected);
         for (place, stock) in places(&ledger, file(1)) {
             let there = |of: &Vec<&str>| of.iter().filter(|it| **it == place).count() as u32;
-            prop_assert_eq!(stock, pieces.iter().map(there).collect::<Vec<_>>(), "{}", place);
+            prop_assert_eq!(stock, model.pieces.iter().map(there).collect::<Vec<_>>(), "{}", place);
         }
     }
     Ok(())

@@ -25,7 +25,7 @@ native_and_wasm![
 ];
 
 /// The member, the kind of movement and the day.
-type Crossing<'a> = (&'a str, Movement, &'a str);
+pub(crate) type Crossing<'a> = (&'a str, Movement, &'a str);
 
 const LEAVE: Crossing<'_> = (BR, ReExport, "2026-07-01");
 const FIVE: &[(u32, u32)] = &[(1, 5)];
@@ -42,7 +42,7 @@ pub(crate) fn cross(
     ledger.call(&officer(member), "move", &MoveWithVoucher::new(args, voucher)).map(drop)
 }
 
-fn cancel(ledger: &mut MockLedger, member: &str, number: u64) -> Result<(), Failure> {
+pub(crate) fn cancel(ledger: &mut MockLedger, member: &str, number: u64) -> Result<(), Failure> {
     ledger
         .call(&officer(member), "cancel-movement", &CancelMovement::new(file(1), number))
         .map(drop)
