@@ -85,7 +85,8 @@ impl Client {
     }
 
     /// Permanently revokes a document of the node's member. `reason` is `error`, `request`,
-    /// `fraud`, `lost` or `order`.
+    /// `fraud`, `lost` or `order`. With `error` or `fraud`, the document was never valid. These two
+    /// reasons may also follow a replacement, a surrender or another reason.
     ///
     /// # Errors
     /// `unknown-document`, `not-the-issuer`, `document-revoked`.

@@ -57,7 +57,7 @@ pub use blocks::{
 pub use channels::{Channel, ChannelDifference, ChannelsAnswer};
 pub use documents::{
     CarnetMovement, DetailedDocument, DocumentAnswer, DocumentFilter, DocumentsAnswer, Goods,
-    IssueRequest, MovementRequest, NewHolder, PlacedGoods, Title, TransferRequest,
+    IssueRequest, MissingExit, MovementRequest, NewHolder, PlacedGoods, Title, TransferRequest,
 };
 pub use governance::{
     Ballot, FormerMember, GovernanceAnswer, Installs, NewAddresses, NewKey, NodeInstall, Parameter,

@@ -1,6 +1,10 @@
 //! Trade documents that are presented at a border, such as certificates of origin and ATA carnets.
 
-use precinto_protocol::{documents::RecordedMovement, hash::Hash, transaction::TransactionId};
+use precinto_protocol::{
+    documents::{ItemQuantity, RecordedMovement},
+    hash::Hash,
+    transaction::TransactionId,
+};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -132,6 +136,10 @@ pub struct DetailedDocument {
     /// `revoked`, `replaced` or `surrendered`, if that happened after the requested time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub later_status: Option<String>,
+    /// The current holder's public key, if the title passed to another key after the requested
+    /// time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub later_holder: Option<String>,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer_left_ms: Option<u64>,
@@ -164,24 +172,43 @@ pub struct CarnetMovement {
     /// Time of the cancellation, Unix time in milliseconds. A cancelled movement does not count.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cancelled_ms: Option<u64>,
+    /// For an import or a re-import: the countries that the goods left without a recorded
+    /// re-export.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing_exits: Vec<MissingExit>,
+}
+
+/// Goods that left a member's country without a recorded re-export.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MissingExit {
+    /// The member that recorded no exit.
+    pub member: String,
+    /// The goods that left.
+    pub goods: Vec<Goods>,
 }
 
 impl From<RecordedMovement> for CarnetMovement {
     fn from(recorded: RecordedMovement) -> CarnetMovement {
         let RecordedMovement { number, moved, recorded_ms, voucher, late, cancelled_ms, .. } =
             recorded;
-        let goods =
-            moved.movement.goods.iter().map(|it| Goods { item: it.item, pieces: it.pieces });
+        let goods = |goods: &[ItemQuantity]| {
+            goods.iter().map(|it| Goods { item: it.item, pieces: it.pieces }).collect()
+        };
+        let missing_exits = recorded.missing_exits.into_iter();
         CarnetMovement {
             number,
             member: moved.member,
             movement: moved.movement.movement.to_string(),
             day: moved.movement.day.to_string(),
-            goods: goods.collect(),
+            goods: goods(&moved.movement.goods),
             voucher,
             late,
             recorded_ms,
             cancelled_ms,
+            missing_exits: missing_exits
+                .map(|it| MissingExit { member: it.member, goods: goods(&it.goods) })
+                .collect(),
         }
     }
 }

@@ -82,6 +82,15 @@ class ItemQuantity:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class MissingExit:
+    """Goods that left a member's country without a recorded re-export."""
+
+    member: str
+    """The member that recorded no exit."""
+    goods: tuple[ItemQuantity, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Movement:
     """A border crossing under an ATA carnet."""
 
@@ -100,6 +109,8 @@ class Movement:
     recorded: datetime
     cancelled: datetime | None
     """Time of the cancellation. A cancelled movement does not count."""
+    missing_exits: tuple[MissingExit, ...] = ()
+    """For an import or a re-import: the countries that the goods left without a recorded re-export."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -129,6 +140,8 @@ class Document:
     """All movements under an ATA carnet; only `Documents.verify` returns them."""
     later_status: DocumentStanding | None = None
     """The new status, if the document was revoked, replaced or surrendered after the requested time."""
+    later_holder: str | None = None
+    """The current holder's key, if the title passed to another key after the requested time."""
     issuer_left: datetime | None = None
     """The time at which the issuer was removed from the network."""
 
@@ -245,7 +258,8 @@ class Documents:
     ) -> Transaction:
         """Revokes a document of the node's member permanently.
 
-        `reason` is `error`, `request`, `fraud`, `lost` or `order`.
+        `reason` is `error`, `request`, `fraud`, `lost` or `order`. With `error` or `fraud`, the document
+        was never valid. These two reasons may also follow a replacement, a surrender or another reason.
         """
         path = (*_DOCUMENTS, digest_of(document), "revoke")
         response = self._transport.write(*path, form={"reason": reason}, query=wait_query(wait))

@@ -13,6 +13,10 @@ const NEEDED: &[&str] = &[
     // A program that verifies a list proof reads both from each row.
     "precinto_protocol::proof::list::ProvenRow.covers",
     "precinto_protocol::proof::list::ProvenRow.suspended_or_revoked",
+    // A program that checks a document at a border reads these from the node's response.
+    "precinto_client::types::CarnetMovement.missing_exits",
+    "precinto_client::types::DetailedDocument.later_holder",
+    "precinto_client::types::MissingExit",
 ];
 
 type Api = BTreeSet<String>;

@@ -60,6 +60,12 @@ async fn a_bill_of_lading_has_one_holder_and_is_proven_without_any_node() {
         (&buyer_public.as_str().into(), &2.into())
     );
 
+    let past = json(&network, &[&verify[..], &["--effective", "2026-01-01"]].concat());
+    assert_eq!(
+        (&past["title"]["number"], &past["later_holder"]),
+        (&0.into(), &buyer_public.as_str().into())
+    );
+
     let proof = network.root().join("bill.precinto").to_str().unwrap().to_owned();
     let proven = [&verify[..], &["--proof", &proof]].concat();
     // Until members have signed the last hand-over, an older state is proven.
@@ -113,6 +119,18 @@ async fn goods_under_a_carnet_come_back_only_after_they_left() {
         assert!(text.contains(line), "{text}");
     }
 
+    let returned = json(&network, &cross("uy-dna", "re-import", "2026-02-20"));
+    let proof = prove(&network, &carnet, &returned).await;
+    let now = json(&network, &["document", "verify", &carnet]);
+    assert_eq!(now["goods"][1], json!({ "place": "br-rfb", "pieces": [0, 0] }));
+    let missing = json!([{ "member": "br-rfb", "goods": [{ "item": 1, "pieces": 2 }] }]);
+    assert_eq!(now["movements"][3]["missing_exits"], missing);
+    assert_eq!(json(&network, &["verify", &proof])["proves"][1]["movements"], now["movements"]);
+    for command in [&["document", "verify", &carnet][..], &["verify", &proof]] {
+        let text = String::from_utf8(run(&network, command).stdout).unwrap();
+        assert!(text.contains("NO EXIT recorded by br-rfb: 2 of item 1"), "{text}");
+    }
+
     the_node_and_the_verifier_agree_on_random_histories(&network).await;
 }
 
@@ -153,6 +171,11 @@ async fn the_node_and_the_verifier_agree_on_random_histories(network: &Network) 
         let surrender = (vec!["surrender", &path, "--key", &holder], Some("surrendered"));
         let reason = ["error", "fraud", "lost", "request"].get(case).copied();
         match (reason, case) {
+            (Some("fraud"), _) => steps.extend([
+                surrender,
+                (replace, Some("replaced")),
+                (vec!["revoke", &path, "--reason", "fraud"], Some("revoked")),
+            ]),
             (Some(it), _) => steps.push((vec!["revoke", &path, "--reason", it], Some("revoked"))),
             (_, 4 | 5) => {}
             (_, 6) => steps.push(surrender),

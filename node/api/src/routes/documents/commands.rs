@@ -106,7 +106,9 @@ fn first_holder(form: &HolderForm) -> Result<FirstHolder, FieldError> {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RevokeForm {
-    /// Reason for the revocation: `error`, `request`, `fraud`, `lost` or `order`.
+    /// Reason for the revocation: `error`, `request`, `fraud`, `lost` or `order`. With `error` or
+    /// `fraud`, the document was never valid. These two reasons may also follow a replacement, a
+    /// surrender or another reason, and are final.
     #[schema(example = "error")]
     reason: String,
 }

@@ -12,7 +12,7 @@ use precinto_protocol::{
     aeo, cbor,
     documents::{
         self, CONTRACT, CarnetAnswer, CarnetQuery, DOCUMENT, Document, DocumentAnswer,
-        DocumentKind, DocumentQuery, HISTORY, MOVEMENTS, carnet::ON_ITS_WAY, title::ISSUER,
+        DocumentKind, DocumentQuery, HISTORY, MOVEMENTS, carnet::ON_ITS_WAY, exits::EXITS,
     },
     hash::Hash,
     proof::{Removals, question::Subject},
@@ -72,6 +72,8 @@ pub(crate) struct DocumentView {
     issuer_left_ms: Option<u64>,
     /// `revoked`, `replaced` or `surrendered`, if that happened after the time `at`.
     later_status: Option<&'static str>,
+    /// The current holder's public key, if the title passed to another key after the time `at`.
+    later_holder: Option<String>,
     /// Id of the member that issued the document.
     issuer: String,
     /// Time of issue, Unix time in milliseconds.
@@ -88,7 +90,7 @@ pub(crate) struct DocumentView {
     replaces: Option<String>,
     /// SHA-256 of the document that replaced this document.
     replaced_by: Option<String>,
-    /// The current holder, if the document is a transferable title.
+    /// The holder at the time `at`, if the document is a transferable title.
     title: Option<TitleView>,
     /// Current locations of the goods of an ATA carnet.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -101,7 +103,7 @@ pub(crate) struct DocumentView {
     as_of: Option<AsOf>,
 }
 
-/// The current holder of a transferable title.
+/// The holder of a transferable title.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct TitleView {
     /// The holder's Ed25519 public key; absent after the title was surrendered to the issuer.
@@ -149,7 +151,7 @@ pub(crate) async fn show(
     let audit_params = json!({ "document": document, "at_ms": as_of_ms });
     if let Some(format) = params.proof {
         audit.record(audit_params, None, None)?;
-        let claims = document_claims(&*node, digest);
+        let claims = document_claims(&*node, digest).await?;
         let as_of = as_of_ms.map(|effective_ms| precinto_protocol::aeo::AsOf {
             effective_ms,
             recorded_ms: u64::MAX,
@@ -176,17 +178,21 @@ pub(crate) async fn show(
 }
 
 /// Returns the claims that prove a document: its history and, for a carnet, its movements with
-/// their notes.
-fn document_claims(node: &dyn NodePort, digest: Hash) -> Vec<ProofOf> {
+/// their notes and their missing exits.
+async fn document_claims(node: &dyn NodePort, digest: Hash) -> Result<Vec<ProofOf>, ApiError> {
     let log_claim = |kind: &[u8]| ProofOf::Records {
         contract: CONTRACT.into(),
         components: vec![kind.to_vec(), digest.as_bytes().to_vec()],
     };
     let stored = node.state_value(CONTRACT, &[DOCUMENT, digest.as_bytes()]);
-    match stored.and_then(|it| cbor::decode::<Document>(&it.value).ok()).map(|it| it.kind) {
-        Some(DocumentKind::AtaCarnet) => vec![log_claim(HISTORY), log_claim(MOVEMENTS)],
-        _ => vec![log_claim(HISTORY)],
+    let kind = stored.and_then(|it| cbor::decode::<Document>(&it.value).ok()).map(|it| it.kind);
+    let mut claims = vec![log_claim(HISTORY)];
+    if kind == Some(DocumentKind::AtaCarnet) {
+        claims.push(log_claim(MOVEMENTS));
+        // The verifiers of release 0.6 show this listing as unknown records, so omit an empty one.
+        claims.extend(logs::has_exit_notes(node, digest).await?.then(|| log_claim(EXITS)));
     }
+    Ok(claims)
 }
 
 /// Returns a document as of `at_ms`, with its goods and movements. All parts come from the same
@@ -225,8 +231,10 @@ async fn read_view(
         |(at_requested_time, at_present)| {
             let status = at_present.document.status;
             let later_status = (status != at_requested_time.document.status).then(|| status.name());
+            let later_holder = at_requested_time.document.later_holder(&at_present.document);
             DocumentView {
                 later_status,
+                later_holder: later_holder.map(hex::encode),
                 movements,
                 goods: locations,
                 as_of: Some(as_of),
@@ -262,11 +270,11 @@ pub(super) fn document_view(
 ) -> DocumentView {
     let standing =
         removals.document(&answer, aeo::AsOf { effective_ms: answer.as_of_ms, recorded_ms });
+    let holder = answer.document.holder();
     let Document { digest, kind, issuer, issued_ms, issue, valid_from, valid_until, .. } =
         answer.document;
     let title = answer.document.title.map(|title| TitleView {
-        // `ISSUER` is the placeholder key of a title that the issuer holds.
-        holder: (title.holder != ISSUER).then(|| hex::encode(title.holder)),
+        holder: holder.map(hex::encode),
         number: title.number,
         since_ms: title.since_ms,
     });
@@ -287,6 +295,7 @@ pub(super) fn document_view(
         goods: Vec::new(),
         movements: Vec::new(),
         later_status: None,
+        later_holder: None,
         as_of: None,
     }
 }

@@ -71,15 +71,21 @@ impl Move {
 /// Describes a movement in one line.
 pub(crate) fn describe_movement(recorded: &CarnetMovement) -> String {
     let CarnetMovement { number, member, movement, day, goods, .. } = recorded;
-    let goods: Vec<_> =
-        goods.iter().map(|it| format!("{} of item {}", it.pieces, it.item)).collect();
     let parts = [
-        Some(format!("{number}. {day} {movement} at {member}: {}", goods.join(", "))),
+        Some(format!("{number}. {day} {movement} at {member}: {}", describe_goods(goods))),
         recorded.voucher.map(|it| format!("voucher {it}")),
         recorded.late.then(|| "LATE: after the carnet's last day".into()),
         recorded.cancelled_ms.map(|it| format!("CANCELLED at {} UTC", output::time(it))),
     ];
-    parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
+    let missing_exits = recorded
+        .missing_exits
+        .iter()
+        .map(|it| format!("NO EXIT recorded by {}: {}", it.member, describe_goods(&it.goods)));
+    parts.into_iter().flatten().chain(missing_exits).collect::<Vec<_>>().join("; ")
+}
+
+fn describe_goods(goods: &[Goods]) -> String {
+    Vec::from_iter(goods.iter().map(|it| format!("{} of item {}", it.pieces, it.item))).join(", ")
 }
 
 #[cfg(test)]

@@ -35,7 +35,8 @@ pub enum DocumentCommand {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         document: FileArg,
-        /// Reason for the revocation
+        /// Reason for the revocation. With error or fraud, the document was never valid, even if it
+        /// is already replaced, surrendered or revoked
         #[arg(long, value_parser = EnumParser(RevokeReason::ALL, RevokeReason::name))]
         reason: RevokeReason,
     },

@@ -97,6 +97,9 @@ fn print(details: &DetailedDocument, has_effective_time: bool) {
         output::line(format_args!("           {} after that time", status.to_uppercase()));
     }
     output::line(format_args!("ownership  {}", describe_ownership(document)));
+    if let Some(key) = &details.later_holder {
+        output::line(format_args!("           TRANSFERRED after that time: now held by {key}"));
+    }
     for goods in &document.goods {
         let when = if has_effective_time { "now " } else { "" };
         output::line(format_args!("goods      {when}{}", describe_location(goods)));

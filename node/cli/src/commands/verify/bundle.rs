@@ -295,6 +295,12 @@ impl Verify {
         let change_note = change_note.map(|(_, at_proof_time)| {
             format!("At the time of the proof, the answer is: {}", at_proof_time.verdict())
         });
+        let transfer_notes = Vec::from_iter(shown.iter().filter_map(|claim| match claim {
+            ShownClaim::Document(document) if subject.is_none_or(|it| it.matches_claim(claim)) => {
+                document.transfer_note()
+            }
+            _ => None,
+        }));
         let is_forecast =
             final_answer.is_some() && Date::of_ms(as_of.effective_ms) > Date::of_ms(proof_time_ms);
         let forecast_note = is_forecast.then(|| {
@@ -367,7 +373,7 @@ impl Verify {
                 conclusion.cast_doubt();
             }
         }
-        if change_note.is_some() {
+        if change_note.is_some() || !transfer_notes.is_empty() {
             conclusion.cast_doubt();
         }
         let mut description = signers::describe_proven(conclusion, &ctx.verifier, bundle, proven);
@@ -379,7 +385,7 @@ impl Verify {
             .as_mut()
             .unwrap_or(&mut description.conclusion)
             .notes
-            .extend(forecast_note.into_iter().chain(change_note));
+            .extend(forecast_note.into_iter().chain(change_note).chain(transfer_notes));
         description.warnings.extend(warnings);
         let mut report = super::report(&ctx.verifier, (bundle, proven), as_of, &shown);
         report.about = subject.map(Subject::key);

@@ -7,9 +7,9 @@ use precinto_protocol::{
     cbor,
     documents::{
         self, DocumentAnswer, DocumentChange, DocumentStanding, HISTORY, MOVEMENTS, NOTES,
-        title::ISSUER,
+        exits::{EXITS, movements_with_exits},
     },
-    proof::{ISSUER_UNPROVEN, Listing, RecordValue, Removals},
+    proof::{ISSUER_UNPROVEN, Listing, ProofBundle, RecordValue, Removals},
     state::RecordLogEntry,
 };
 use serde::Serialize;
@@ -29,6 +29,10 @@ pub(super) struct ShownDocument {
     /// `revoked`, `replaced` or `surrendered`, if that happened after the requested time.
     #[serde(skip_serializing_if = "Option::is_none")]
     later_status: Option<&'static str>,
+    /// The holder's key at the time of the proof, if the title passed to another key after the
+    /// requested time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    later_holder: Option<String>,
     /// All changes of holder and status, oldest first, including changes after the requested time.
     changes: Vec<ShownChange>,
 }
@@ -44,6 +48,8 @@ struct DocumentState {
     standing: &'static str,
     /// Time at which the issuer was removed from the channel, Unix time in milliseconds.
     issuer_left_ms: Option<u64>,
+    /// Public key of the title's holder.
+    holder: Option<String>,
 }
 
 #[serde_with::skip_serializing_none]
@@ -88,6 +94,14 @@ impl ShownDocument {
         ((status != ISSUER_UNPROVEN).then(|| self.in_force()), status.into())
     }
 
+    /// Returns a note for the reader if the title passed to another key after the requested time.
+    pub(super) fn transfer_note(&self) -> Option<String> {
+        let key = self.later_holder.as_ref()?;
+        Some(format!(
+            "The title was TRANSFERRED later. At the time of the proof, its holder is {key}"
+        ))
+    }
+
     /// Whether the document was in force at the requested time.
     pub(super) fn in_force(&self) -> bool {
         self.state.as_ref().is_some_and(|it| it.standing == DocumentStanding::Valid.name())
@@ -96,17 +110,47 @@ impl ShownDocument {
 
 /// Interprets a listing: the proven entries of the ledger's state under one key prefix. Returns
 /// `None` if they are neither a document's history nor a carnet's movements.
-pub(super) fn interpret(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<ShownClaim> {
+pub(super) fn interpret(
+    bundle: &ProofBundle,
+    listing: &Listing,
+    removals: &Removals,
+    as_of: AsOf,
+) -> Option<ShownClaim> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let [kind, digest] = parts.as_slice() else { return None };
     match kind.as_slice() {
         HISTORY => interpret_history(listing, digest, removals, as_of).map(ShownClaim::Document),
-        MOVEMENTS => interpret_movements(listing, digest, as_of).map(ShownClaim::Movements),
+        MOVEMENTS => interpret_movements(bundle, listing, digest, as_of).map(ShownClaim::Movements),
         _ => None,
     }
 }
 
-fn interpret_movements(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownMovements> {
+/// Whether a listing has a carnet's missing exits, which are shown as part of its movements.
+pub(super) fn belongs_to_movements(bundle: &ProofBundle, listing: &Listing) -> bool {
+    listing.prefix.components().next().is_some_and(|kind| kind == EXITS)
+        && related_listing(bundle, listing, MOVEMENTS).is_some()
+}
+
+/// Returns the listing whose prefix differs from that of `listing` only in its first component,
+/// which is `kind`.
+fn related_listing<'a>(
+    bundle: &'a ProofBundle,
+    listing: &Listing,
+    kind: &[u8],
+) -> Option<&'a Listing> {
+    let components = || [kind.to_vec()].into_iter().chain(listing.prefix.components().skip(1));
+    bundle.listings().find(|it| {
+        it.prefix.contract() == listing.prefix.contract() && it.prefix.components().eq(components())
+    })
+}
+
+fn interpret_movements(
+    bundle: &ProofBundle,
+    listing: &Listing,
+    digest: &[u8],
+    as_of: AsOf,
+) -> Option<ShownMovements> {
+    let exit_entries = related_listing(bundle, listing, EXITS).map_or(Some(&[][..]), sole_log)?;
     let mut movement_entries = &[][..];
     let mut note_entries = &[][..];
     for record in listing.records() {
@@ -118,9 +162,19 @@ fn interpret_movements(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<
         }
     }
     let recorded_movements =
-        documents::movements(movement_entries, note_entries, as_of.recorded_ms).ok()?;
+        movements_with_exits(movement_entries, note_entries, exit_entries, as_of.recorded_ms)
+            .ok()?;
     let movements = recorded_movements.into_iter().map(Into::into).collect();
     Some(ShownMovements { document: hex::encode(digest), movements })
+}
+
+/// Returns the entries of a listing of one record log; `None` if the listing has a plain value.
+fn sole_log(listing: &Listing) -> Option<&[RecordLogEntry]> {
+    match listing.records().first().map(|it| &it.value) {
+        Some(RecordValue::Log(entries)) => Some(entries),
+        Some(RecordValue::Plain(_)) => None,
+        None => Some(&[]),
+    }
 }
 
 fn interpret_history(
@@ -129,26 +183,21 @@ fn interpret_history(
     removals: &Removals,
     as_of: AsOf,
 ) -> Option<ShownDocument> {
-    let entries: &[RecordLogEntry] = match listing.records().first().map(|it| &it.value) {
-        Some(RecordValue::Log(entries)) => entries,
-        Some(RecordValue::Plain(_)) => return None,
-        None => &[],
-    };
+    let entries = sole_log(listing)?;
     let change = |entry: &RecordLogEntry| cbor::decode::<DocumentChange>(&entry.payload).ok();
     let changes: Vec<DocumentChange> = entries.iter().map(change).collect::<Option<_>>()?;
     let at_requested_time = documents::standing(entries, as_of).ok()?;
-    let statuses = at_requested_time
-        .as_ref()
-        .zip(changes.last())
-        .map(|(at_requested_time, last)| (at_requested_time.document.status, last.document.status));
+    let states = at_requested_time.as_ref().zip(changes.last());
+    let states = states.map(|(then, last)| (&then.document, &last.document));
     Some(ShownDocument {
         document: hex::encode(digest),
-        state: at_requested_time.map(|it| document_state(&it, removals, as_of)),
-        later_status: statuses
-            .and_then(|(at_requested_time, last)| (at_requested_time != last).then(|| last.name())),
+        state: at_requested_time.as_ref().map(|it| document_state(it, removals, as_of)),
+        later_status: states
+            .and_then(|(then, last)| (then.status != last.status).then(|| last.status.name())),
+        later_holder: states.and_then(|(then, last)| then.later_holder(last)).map(hex::encode),
         changes: entries
             .iter()
-            .zip(changes)
+            .zip(&changes)
             .map(|(entry, change)| shown_change(entry, change))
             .collect(),
     })
@@ -163,25 +212,23 @@ fn document_state(answer: &DocumentAnswer, removals: &Removals, as_of: AsOf) -> 
         valid_until: document.valid_until.map(|day| day.to_string()),
         standing: removals.document(answer, as_of),
         issuer_left_ms: removals.removed_ms(&document.issuer, as_of.recorded_ms),
+        holder: document.holder().map(hex::encode),
     }
 }
 
-fn shown_change(entry: &RecordLogEntry, change: DocumentChange) -> ShownChange {
-    // Before the first holder and after the last, the document has the placeholder key `ISSUER` as
-    // its holder. Show no holder then.
-    let holder = change.document.title.map(|title| title.holder).filter(|it| *it != ISSUER);
+fn shown_change(entry: &RecordLogEntry, change: &DocumentChange) -> ShownChange {
     ShownChange {
         action: change.action.name(),
         recorded_ms: entry.time_ms,
         transaction: entry.transaction.to_hex(),
         reason: change.document.reason.map(|it| it.name()),
-        holder: holder.map(hex::encode),
+        holder: change.document.holder().map(hex::encode),
     }
 }
 
 /// Prints a document and its history as text.
 pub(super) fn print(shown: &ShownDocument) {
-    let ShownDocument { document, state, later_status, changes, .. } = shown;
+    let ShownDocument { document, state, later_status, later_holder, changes } = shown;
     output::line(format_args!("Document with SHA-256 {document}:"));
     match state {
         None => output::line(format_args!("  not issued by any member at that time")),
@@ -193,6 +240,12 @@ pub(super) fn print(shown: &ShownDocument) {
                 "  {document_kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}"
             ));
         }
+    }
+    if let Some(key) = state.as_ref().and_then(|it| it.holder.as_ref()) {
+        output::line(format_args!("  held at that time by {key}"));
+    }
+    if let Some(key) = later_holder {
+        output::line(format_args!("  TRANSFERRED after that time: last held by {key}"));
     }
     if let Some(status) = later_status {
         output::line(format_args!("  {} after that time", status.to_uppercase()));

@@ -202,7 +202,9 @@ impl ShownClaim {
             let name = contracts.iter().find(|(_, it)| **it == id)?.0;
             match name.as_str() {
                 aeo::CONTRACT => interpret_aeo(listing, removals, as_of),
-                documents::CONTRACT => super::documents::interpret(listing, removals, as_of),
+                documents::CONTRACT => {
+                    super::documents::interpret(bundle, listing, removals, as_of)
+                }
                 tables::CONTRACT => super::tables::interpret(listing, as_of).map(ShownClaim::Table),
                 name => Some(ShownClaim::Versions { versions: record::versions(listing, name)? }),
             }
@@ -219,6 +221,11 @@ impl ShownClaim {
         let names_contract = |claim: &Claim| {
             let Claim::Listing(listing) = claim else { return false };
             registry_entry(listing).is_some_and(|it| proven_contracts.contains_key(&it.id))
+        };
+        let belongs_to_movements = |claim: &Claim| {
+            let Claim::Listing(listing) = claim else { return false };
+            contracts.get(documents::CONTRACT) == Some(&listing.prefix.contract())
+                && super::documents::belongs_to_movements(bundle, listing)
         };
         let interpret_claim = |claim: &Claim| match claim {
             Claim::Transaction(claim) => {
@@ -243,7 +250,7 @@ impl ShownClaim {
         bundle
             .claims
             .iter()
-            .filter(|it| !is_removal(it) && !names_contract(it))
+            .filter(|it| !is_removal(it) && !names_contract(it) && !belongs_to_movements(it))
             .map(interpret_claim)
             .chain(fields)
             .chain(members)

@@ -8,7 +8,7 @@ use precinto_protocol::{
     proof::{ProofBundle, list::ListProof, question::ProofFile},
 };
 use precinto_server::keyfile;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
     Verify, current,
@@ -22,6 +22,7 @@ use crate::{exit::ConditionNotMet, target::TargetArgs};
 const GOVERNANCE: &str = include_str!("../../../../../schemas/vectors/governance.json");
 const CHAIN: &str = include_str!("../../../../../schemas/vectors/chain.json");
 const CONTRACT_STATES: &str = include_str!("../../../../../schemas/vectors/contract-state.json");
+const DOCUMENTS: &str = include_str!("../../../../../schemas/vectors/document-proofs.json");
 const LISTS: &str = include_str!("../../../../../schemas/vectors/list.json");
 const QUESTIONS: &str = include_str!("../../../../../schemas/vectors/question.json");
 const REPORTS: &str = include_str!("../../../../../schemas/vectors/report.json");
@@ -405,6 +406,39 @@ fn the_state_of_a_contract_is_shown_only_if_complete_and_under_a_proven_name() {
     for vector in vectors["refused"].as_array().unwrap() {
         let error = verify(&decode_base64(&vector["bundle"]), &trusted, &[]).unwrap_err();
         assert!(error.to_string().contains("the state does not contain"), "{error}");
+    }
+}
+
+#[test]
+fn a_document_has_the_answers_of_the_vectors() {
+    let vectors: Value = serde_json::from_str(DOCUMENTS).unwrap();
+    for vector in vectors["proofs"].as_array().unwrap() {
+        let name = &vector["name"];
+        let description = describe_vector(&vector["file"], &vectors["trust"]);
+        let claims = description.json["proves"].as_array().unwrap();
+        for field in ["document", "standing", "later_status", "holder", "later_holder"] {
+            assert_eq!(claims[0][field], vector[field], "{name}: {field}");
+        }
+        let items = |list: &Value| list.as_array().cloned().unwrap_or_default();
+        let changes = items(&claims[0]["changes"]).into_iter();
+        let changes = changes.map(|it| json!([it["action"], it["holder"]]));
+        assert_eq!(Value::from_iter(changes), vector["changes"], "{name}");
+        let mut missing_exits = Vec::new();
+        for movement in claims[1..].iter().flat_map(|it| it["movements"].as_array().unwrap()) {
+            for mut exit in items(&movement["missing_exits"]) {
+                exit["entry"] = movement["number"].clone();
+                missing_exits.push(exit);
+            }
+        }
+        assert_eq!(Value::from(missing_exits), vector["missing_exits"], "{name}");
+
+        let Conclusion { yes, notes, .. } = &description.conclusion;
+        let is_unchanged = vector["later_status"].is_null() && vector["later_holder"].is_null();
+        assert_eq!(description.passes_check, vector["standing"] == "valid", "{name}");
+        assert_eq!(*yes == Some(true), description.passes_check && is_unchanged, "{name}");
+        assert_eq!(notes.is_empty(), is_unchanged, "{name}");
+        let later_holder = vector["later_holder"].as_str();
+        assert!(later_holder.is_none_or(|key| notes[0].contains(key)), "{name}");
     }
 }
 
