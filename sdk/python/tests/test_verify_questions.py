@@ -113,10 +113,18 @@ def test_a_status_proof_without_a_question_is_checked_at_its_own_time(run):
     assert run(bare, "--check", "--effective", asked.effective.isoformat())[0] == 0
 
 
-@pytest.mark.parametrize("subject", [[3, [b"\xab" * 32]], [4, ["common", "abab"]]])
-def test_a_question_about_a_document_or_a_table_is_shown_but_not_answered(subject, run):
+def with_subject(subject: object) -> bytes:
     (times, _), *rest = decode(decode(BEFORE)[1])
-    file = packed("precinto/answer/1", "precinto/answer", [[times, subject], *rest])
+    return packed("precinto/answer/1", "precinto/answer", [[times, subject], *rest])
+
+
+def test_a_document_without_its_history_is_not_proven(run):
+    code, text = run(with_subject([3, [b"\xab" * 32]]), "--check")
+    assert (code, text.startswith("NOT PROVEN")) == (5, True)
+
+
+def test_a_question_about_a_table_is_shown_but_not_answered(run):
+    file = with_subject([4, ["common", "abab"]])
     for options, expected in ((), 0), (("--check",), 6):
         code, text = run(file, *options)
         assert (code, "abab" in text, "NOT ANSWERED" in text, "REFUSED" in text) == (

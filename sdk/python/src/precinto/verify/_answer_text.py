@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
 
 from precinto.aeo_types import Standing
+from precinto.documents import ItemQuantity
 from precinto.verify._coverage import coverage_lines, suspended_or_revoked
+from precinto.verify._documents import ProvenDocument
 from precinto.verify._withholdings import Withholding
 from precinto.verify.bundle import Proof
 from precinto.verify.eligibility import REASONS, BenefitQuestion, Inputs, ProvenBenefit
@@ -84,6 +86,44 @@ def status_lines(proof: Proof, tag: str | None, effective: datetime, known: date
             lines.append(f"{verdict}: authorization {status.member} {status.number} [{status.standing}]")
     if listings:
         yield from lines or ["NO AUTHORIZATION in this file"]
+
+
+def document_verdict_line(document: ProvenDocument) -> str:
+    """Returns the status of a document in a proof that stores no question."""
+    return f"{_verdict('IN FORCE', document.standing, yes=document.in_force)}: document {document.document}"
+
+
+def transfer_lines(documents: Iterable[ProvenDocument]) -> Iterator[str]:
+    """Yields a notice for each title that passed to another key after the time of the question."""
+    for holder in filter(None, (it.later_holder for it in documents)):
+        yield f"The title was TRANSFERRED later. At the time of the proof, its holder is {holder}"
+
+
+def document_lines(document: ProvenDocument) -> Iterator[str]:
+    """Yields a document's status, all of its changes, and the movements of its goods."""
+    yield f"document with SHA-256 {document.document}: {document.standing}"
+    for first in document.changes[:1]:
+        until = f" to {first.valid_until}" if first.valid_until else ""
+        yield f"  {first.kind} issued by {first.issuer}, valid from {first.valid_from}{until}"
+    if document.holder:
+        yield f"  held at that time by {document.holder}"
+    if document.later_status:
+        yield f"  {document.later_status.upper()} after that time"
+    for change in document.changes:
+        reason = f" ({change.reason})" if change.reason else ""
+        holder = f", held by {change.holder}" if change.holder else ""
+        yield f"  {utc(change.recorded)}: {change.action}{reason}{holder}"
+    for it in document.movements:
+        parts = [f"{it.number}. {it.day} {it.movement} at {it.member}: {_goods(it.goods)}"]
+        parts += [f"voucher {it.voucher}"] if it.voucher is not None else []
+        parts += ["LATE: after the carnet's last day"] if it.late else []
+        parts += [f"CANCELLED at {utc(it.cancelled)}"] if it.cancelled else []
+        parts += [f"NO EXIT recorded by {gap.member}: {_goods(gap.goods)}" for gap in it.missing_exits]
+        yield f"  movement {'; '.join(parts)}"
+
+
+def _goods(goods: Iterable[ItemQuantity]) -> str:
+    return ", ".join(f"{it.pieces} of item {it.item}" for it in goods)
 
 
 def row_lines(row: ProvenRow) -> Iterator[str]:

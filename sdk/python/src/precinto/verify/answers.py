@@ -1,4 +1,4 @@
-"""The answer to a question about a status or a benefit, derived from a verified proof."""
+"""The answer to a question about a status, a benefit or a document, derived from a verified proof."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from precinto.aeo_types import Standing, StandingAuthorization
+from precinto.verify._documents import documents
 from precinto.verify.details import Holder
 from precinto.verify.eligibility import BenefitQuestion, Inputs, arrangements
 from precinto.verify.question import Answer, Question, Subject, check_tag
@@ -21,7 +22,7 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
     """Answers a question from the data of a proof.
 
     The question can be `proof.question`, or a changed copy of it. Returns `None` if the question is about a
-    document or a table.
+    table.
 
     Raises:
         ProofError: the question's identifier does not match its tag under the lookup key. Without a key,
@@ -111,10 +112,18 @@ def _answer_benefit(proof: Proof, question: Question) -> Answer:
     return result
 
 
+def _answer_document(proof: Proof, question: Question) -> Answer:
+    for document in documents(proof.listings, question.effective, question.known):
+        if document.document == question.document:
+            return Answer(yes=document.in_force, reason=document.standing)
+    return _UNPROVEN
+
+
 _ANSWER_FUNCTIONS = {
     Subject.OPERATOR: _answer_operator,
     Subject.AUTHORIZATION: _answer_authorization,
     Subject.BENEFIT: _answer_benefit,
+    Subject.DOCUMENT: _answer_document,
 }
 
 

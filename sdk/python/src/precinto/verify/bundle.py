@@ -77,7 +77,7 @@ class Proof:
     question: Question | None = None
     """The officer's question, if the file stores one. No member signed it."""
     answer: Answer | None = None
-    """The answer to `question`; `None` if there is no question, or if it is about a document or table."""
+    """The answer to `question`; `None` if there is no question, or if it is about a table."""
     holders: tuple[Holder, ...] = ()
     """The holders' names and identifiers that the file discloses from the issuers' records."""
 

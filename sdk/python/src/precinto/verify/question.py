@@ -61,7 +61,7 @@ class Answer:
     yes: bool | None
     """Whether the status is `valid` or the benefit is `due`; `None` if the proof does not decide that."""
     reason: str
-    """A status, a benefit's reason, `no-authorization` or `unproven`."""
+    """A status, a benefit's reason, `no-authorization`, `not-issued` or `unproven`."""
     authorization: StandingAuthorization | None = None
     """The authorization that decides the answer."""
     holder: Holder | None = None

@@ -19,9 +19,12 @@ from precinto.types import Status
 from precinto.verify._answer_text import (
     answer_lines,
     benefit_lines,
+    document_lines,
+    document_verdict_line,
     row_lines,
     row_verdict_line,
     status_lines,
+    transfer_lines,
     utc,
     verdict_line,
     withholding_line,
@@ -33,6 +36,7 @@ from precinto.verify._contract_states import (
     states_by_prefix,
 )
 from precinto.verify._coverage import coverage_lines
+from precinto.verify._documents import ProvenDocument, documents, is_part_of
 from precinto.verify.answers import answer, benefit_question
 from precinto.verify.arrangements import read_alias
 from precinto.verify.authorizations import ProvenAuthorization
@@ -144,10 +148,11 @@ class Report:
         """Whether the answer to the question is yes.
 
         If the proof stores no question, returns whether any operator in it is eligible for a benefit. If
-        the proof has no arrangement either, returns whether any authorization in it is in force.
+        the proof has no arrangement either, returns whether any authorization in it is in force. Without
+        authorizations, its documents decide.
 
         Raises:
-            UnsupportedError: the proof is not about a status or a benefit.
+            UnsupportedError: the proof is not about a status, a benefit or a document.
 
         """
         if self.answer:
@@ -158,9 +163,11 @@ class Report:
         if arrangements(self.proof, self.known):
             return any(it.due for it in self.benefits)
         groups = [it.authorizations for it in self.proof.listings if it.authorizations is not None]
+        if not groups and (proven_documents := self._documents()):
+            return any(it.in_force for it in proven_documents)
         if not groups:
             raise UnsupportedError(
-                "the proof is genuine, but a check of anything but a status or a benefit"
+                "the proof is genuine, but a check of anything but a status, a benefit or a document"
             )
         histories = (it for group in groups for it in group if self.tag in (None, it.operator))
         return any(
@@ -191,6 +198,7 @@ class Report:
             **times,
             "transactions": [_transaction_json(it) for it in self.proof.transactions],
             "listings": listings,
+            "documents": write(self._documents()),
             "contract_states": write(contract_states(self.proof)),
             **benefit_fields,
             **question_fields,
@@ -200,6 +208,9 @@ class Report:
         """Returns the report as text: the proven facts, their signers and time, and the limits."""
         # Texts in a bundle are untrusted, so their control characters must not reach a terminal.
         return "".join(f"{_printable(line)}\n" for line in self._lines())
+
+    def _documents(self) -> tuple[ProvenDocument, ...]:
+        return tuple(documents(self.proof.listings, self.effective, self.known))
 
     def _authorizations(self, listing: Listing) -> list[dict[str, Any]] | None:
         if listing.authorizations is None:
@@ -219,7 +230,11 @@ class Report:
         # The report shows a contract's registry entry together with the contract's state, so skip the
         # listing of that entry here.
         registry_prefixes = set(map(registry_prefix, states.values()))
+        proven_documents = self._documents()
+        yield from (f"  {line}" for it in proven_documents for line in document_lines(it))
         for listing in (it for it in proof.listings if it.prefix not in registry_prefixes):
+            if any(is_part_of(listing, it) for it in proven_documents):
+                continue
             if subject(listing, _ALIASES):
                 yield from self._alias_lines(listing)
             elif subject(listing, _ARRANGEMENTS) is None:
@@ -252,6 +267,8 @@ class Report:
             yield from (line for it in self.benefits for line in benefit_lines(it))
         else:
             yield from status_lines(proof, self.tag, self.effective, self.known)
+        yield from map(document_verdict_line, self._documents())
+        yield from transfer_lines(self._documents())
         for transaction in proof.transactions:
             is_committed = transaction.status is Status.COMMITTED
             outcome = "COMMITTED" if is_committed else f"REJECTED [{transaction.code}]"
@@ -277,6 +294,7 @@ class Report:
         latest_answer = answer(self.proof, replace(question, effective=proof_time, known=proof_time))
         if latest_answer and self.answer and latest_answer.reason != self.answer.reason:
             yield f"At the time of the proof, the answer is: {verdict_line(question, latest_answer)}"
+        yield from transfer_lines(it for it in self._documents() if it.document == question.document)
 
     def _limit_lines(self) -> Iterator[str]:
         proof = self.proof
