@@ -12,13 +12,17 @@ export interface ChosenFile {
 }
 
 /** A file after its check. */
-export interface Item {
-  path: string;
+export interface Item extends ChosenFile {
   /** SHA-256, in hex; empty if the file is unreadable, or larger than any proof. */
   digest: string;
   checked: Checked;
   /** For a list proof: each verified bundle, with the rows that it proves. */
   parts?: { proven: Proven; rows: Row[] }[];
+  /** The result of `compareDocuments`. */
+  comparison?:
+    | { result: "same"; documents: Item[] }
+    | { result: "different"; document: Item }
+    | { result: "no-proof" };
 }
 
 export const toChosenFile = (file: File): ChosenFile => ({
@@ -94,7 +98,7 @@ export async function checkAll(
     const onPart = (proven: Proven, rows: Row[]): void => void parts.push({ proven, rows });
     const checked = await checkFile(file, trust, { signal, onProgress, onPart });
     // A read error can be ignored here, because `checked` already reports it.
-    items.push({ path, checked, parts, digest: await digestOf(file).catch(() => "") });
+    items.push({ path, file, checked, parts, digest: await digestOf(file).catch(() => "") });
     signal.throwIfAborted();
     // Report this file as done: `items` now includes it, and the next file has not started.
     onProgress(0, 1);

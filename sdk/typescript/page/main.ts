@@ -18,6 +18,7 @@ import {
 } from "../src/index.js";
 import { unlessRefused } from "../src/refused.js";
 import { signerSetHash } from "../src/signers.js";
+import { compareDocuments, counterpart, withComparison } from "./comparison.js";
 import { description, facts, problem } from "./description.js";
 import { element, requireElement } from "./dom.js";
 import { addDirectory, checkAll, type ChosenFile, toChosenFile, type Item, MAX_FILES } from "./files.js";
@@ -49,6 +50,8 @@ let messages = LOCALES.en;
 let members: Member[] = [];
 // Start with the input's files, because a browser may restore the selection after a reload.
 let chosenFiles: ChosenFile[] = [...(proofInput.files ?? [])].map(toChosenFile);
+/** The results of the last completed check. */
+let shownItems: Item[] = [];
 
 function show(area: HTMLElement, view: (words: Words) => HTMLElement[]): void {
   const names = memberNames(members, messages["language.locale"]);
@@ -103,7 +106,15 @@ async function checkChosenFiles(signal: AbortSignal): Promise<void> {
   }
   const bar = document.createElement("progress");
   show(result, (words) => [element("label", words.t("progress"), bar)]);
-  const items = await checkAll(chosenFiles, trust, signal, (fraction) => (bar.value = fraction));
+  const checkedItems = await checkAll(chosenFiles, trust, signal, (fraction) => (bar.value = fraction));
+  // A document and its proof may be chosen one after the other. Both are then checked together.
+  const earlier = counterpart(shownItems, checkedItems);
+  if (earlier) {
+    setChosenFiles([earlier, ...chosenFiles]);
+    return checkChosenFiles(signal);
+  }
+  const items = compareDocuments(checkedItems);
+  shownItems = items;
   const checkedMs = BigInt(Date.now());
   for (const { checked } of items) {
     if (checked.result === "verified" && checked.proven) members.push(...provenMembers(checked.proven));
@@ -115,7 +126,12 @@ async function checkChosenFiles(signal: AbortSignal): Promise<void> {
     const list = item.checked.result === "verified" && item.checked.list;
     const mayBeOvertaken = items.length > 1 || (list && list.knownMs < list.timeMs);
     const notes: Notes = mayBeOvertaken ? notesOf(items, trust, words, [item]) : new Map();
-    return (query) => withNewerAnswers(words, item, describe(item.checked, trust, words, query), notes);
+    return (query) =>
+      withComparison(
+        words,
+        item,
+        withNewerAnswers(words, item, describe(item.checked, trust, words, query), notes),
+      );
   }
   const showFile = (item: Item, { path, digest } = item): void =>
     showResult((words) => [

@@ -1,11 +1,12 @@
 /**
  * The printable audit report on several files: the checker's name, the time, the network and the results.
  */
-import { below, withoutValidTone } from "../src/describe/index.js";
+import { below } from "../src/describe/index.js";
 import { rowTone } from "../src/describe/list.js";
-import { sanitize, joined } from "../src/describe/model.js";
+import { sanitize, joined, withoutValidTone } from "../src/describe/model.js";
 import { type Cell, describe, type Description, type Fact, type Trust, type Words } from "../src/index.js";
 import type { ProvenHead } from "../src/list.js";
+import { withComparison } from "./comparison.js";
 import { cell, facts, limits, titledCell } from "./description.js";
 import { element } from "./dom.js";
 import type { Item } from "./files.js";
@@ -182,7 +183,7 @@ function* rows(
   open: (item: Item) => void,
 ): Generator<HTMLElement> {
   for (const item of items) {
-    const content = describe(item.checked, trust, words);
+    const content = withComparison(words, item, describe(item.checked, trust, words));
     yield row(words, item, content, summary(words, item, notes), open);
     const entries = hasEntries(item) ? (content.sections[0]?.table?.rows ?? []) : [];
     for (const [entryIndex, [entry, answer, subject, linkEvidence]] of entries.entries()) {

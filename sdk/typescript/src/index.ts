@@ -41,6 +41,7 @@ export { type MessageKey, type Messages, type Names, Words } from "./describe/wo
 export type { Holder } from "./details.js";
 export { readFields, RefusedDocument, type Unfit } from "./document.js";
 export { type EventSubject, eventSubject } from "./events.js";
+export { type MissingExit, missingExits } from "./exits.js";
 export {
   AlteredRecord,
   type Difference,

@@ -87,7 +87,7 @@ export function documentAt(
   const issuerLeft = history[0]?.issuerLeft;
   const removal = issuerLeft === "unproven" || hasLeft(issuerLeft, knownMs) ? { issuerLeft } : {};
   const read = (entry?: LogEntry): IssuedDocument | null =>
-    entry ? { ...decode(entry.payload, "a document's history", readChange), ...removal } : null;
+    entry ? { ...changeOf(entry).document, ...removal } : null;
   const last = read(recordedEntries.at(-1));
   if (last?.reason === "error" || last?.reason === "fraud") return last;
   return read(recordedEntries.filter((it) => it.timeMs <= effectiveMs).at(-1) ?? recordedEntries[0]);
@@ -110,17 +110,27 @@ export function documents(
   // document is absent.
   if (!KEY_KINDS.includes(new TextDecoder().decode(kind)) || extraComponents.length > 0) return null;
   const found = records.map(({ value, entries }) =>
-    value === null
-      ? decode(entries?.at(-1)?.payload ?? new Uint8Array(), "a document's history", readChange)
-      : decode(value, "a document", readDocument),
+    value === null ? changeOf(entries?.at(-1)).document : decode(value, "a document", readDocument),
   );
   return { digest: digest ? toHex(digest) : null, found };
 }
 
-function readChange(reader: CborReader): IssuedDocument {
-  reader.array(2);
-  reader.oneOf(ACTIONS);
-  return readDocument(reader);
+/**
+ * Reads an entry of a document's history.
+ *
+ * @throws {Refused} if the entry is not a change of a document
+ */
+export function changeOf(entry?: LogEntry): { action: (typeof ACTIONS)[number]; document: IssuedDocument } {
+  return decode(entry?.payload ?? new Uint8Array(), "a document's history", (reader) => {
+    reader.array(2);
+    return { action: reader.oneOf(ACTIONS), document: readDocument(reader) };
+  });
+}
+
+/** Returns the holder of `latest`, a later state of the document, if that is another key; otherwise null. */
+export function laterHolder(document: IssuedDocument, latest: IssuedDocument): string | null {
+  const holder = latest.title?.holder ?? null;
+  return holder === document.title?.holder ? null : holder;
 }
 
 function readDocument(reader: CborReader): IssuedDocument {

@@ -3,6 +3,7 @@ import { type Authorizations, authorizations } from "./aeo.js";
 import { type Aliases, aliases, arrangement, type ListedArrangement } from "./arrangement.js";
 import { toHex } from "./bytes.js";
 import type { CborReader } from "./cbor.js";
+import { type ExitNotes, exitNotes } from "./exits.js";
 import { type FormerMember, formerMember, type Removal } from "./former.js";
 import { type Documents, documents } from "./issued.js";
 import { rootOf } from "./log.js";
@@ -44,6 +45,8 @@ export interface ProvenListing {
   documents: Documents | null;
   /** The movements under one carnet; null if the listing is of something else, or in an unknown format. */
   movements: Movements | null;
+  /** The input of `missingExits` for one carnet; null if the listing is of something else, or in an unknown format. */
+  exitNotes: ExitNotes | null;
   /**
    * The versions of one reference table; null if the listing is of something else, or in an unknown format.
    */
@@ -164,6 +167,7 @@ export function listingOf(
     versions: versions(contracts, prefix, records),
     documents: unlessRefused(() => documents(contracts.get("documents"), prefix, records)),
     movements: unlessRefused(() => movements(contracts.get("documents"), prefix, records)),
+    exitNotes: unlessRefused(() => exitNotes(contracts.get("documents"), prefix, records)),
     table: unlessRefused(() => tableHistory(contracts.get("reference-tables"), prefix, records)),
   };
 }

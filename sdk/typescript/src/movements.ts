@@ -70,14 +70,18 @@ function readMovement(reader: CborReader, { timeMs }: LogEntry, crossings: Movem
     member,
     movement: reader.oneOf(MOVEMENT_KINDS),
     day: reader.number(),
-    goods: reader.list(() => {
-      reader.array(2);
-      return { item: reader.number(), pieces: reader.number() };
-    }),
+    goods: readGoods(reader),
     voucher: null,
     late: false,
     recordedMs: timeMs,
     cancelledMs: null,
+  });
+}
+
+export function readGoods(reader: CborReader): Movement["goods"] {
+  return reader.list(() => {
+    reader.array(2);
+    return { item: reader.number(), pieces: reader.number() };
   });
 }
 

@@ -111,6 +111,28 @@ async function checkReport(page: Page): Promise<void> {
   }
 }
 
+/** Checks the comparison of a document with its proof, in either order of choosing them. */
+async function checkComparison(page: Page): Promise<void> {
+  const { trust, proofs } = vectors("document-proofs");
+  const [today, past] = proofs;
+  await choose(page, "#trust", Buffer.from(JSON.stringify(trust)));
+  await choose(page, "#proof", Buffer.from(today.file, "base64"));
+  await answer(page, today.holder);
+  await choose(page, "#proof", Buffer.from(past.name));
+  assert.match(await answer(page, "ANOTHER DOCUMENT"), new RegExp(`^ANOTHER DOCUMENT .*${past.document}`));
+  assert.equal(await page.locator(".valid").count(), 0);
+  await choose(page, "#proof", Buffer.from(today.name));
+  assert.match(await answer(page, "is the document of this proof"), /^VALID/);
+
+  await choose(page, "#proof", Buffer.from(past.file, "base64"));
+  const transferred = await answer(page, "was transferred later");
+  assert.match(
+    transferred,
+    new RegExp(`holder has the key ${past.later_holder}.* Issue .* Transfer .* Transfer `),
+  );
+  assert.equal(await page.locator(".valid").count(), 0);
+}
+
 test("the page says what is proven, and what is refused", { skip, timeout: 300_000 }, async () => {
   const args = process.getuid?.() === 0 ? ["--no-sandbox"] : [];
   const browser = await chromium.launch({ executablePath: executablePath as string, args });
@@ -226,6 +248,7 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
     assert.equal(await page.locator(".valid").count(), 0);
 
     await checkReport(page);
+    await checkComparison(page);
     assert.deepEqual(complaints, []);
 
     // The browser's language applies until the user chooses another, and a genesis names the members.

@@ -64,12 +64,13 @@ function proofOf(path: string, count: number, reason = LOST): Item {
     kind: "proof",
     proven: { ...proven, answer: answerOf(proven, question) },
   };
-  return { path, digest: "", checked: checked as Checked };
+  return { path, file: new File([], path), digest: "", checked: checked as Checked };
 }
 
 test("a newer proof overtakes the proof of a forged document, and worse findings come first", () => {
   const failed = (path: string, result: string): Item => ({
     path,
+    file: new File([], path),
     digest: "",
     checked: { result } as Checked,
   });

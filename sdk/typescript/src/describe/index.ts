@@ -13,6 +13,7 @@ import { describeKey } from "../listing.js";
 import { type Answer, answerOf, authorizationsOf, type Question, type Subject } from "../question.js";
 import type { Trust } from "../trust.js";
 import { contractState } from "./contracts.js";
+import { documents, documentStatus, movements, transferNotices } from "./documents.js";
 import { checkedList, soleRow } from "./list.js";
 import {
   type Asked,
@@ -23,6 +24,7 @@ import {
   facts,
   joined,
   type Section,
+  withoutValidTone,
 } from "./model.js";
 import * as operators from "./operators.js";
 import * as records from "./records.js";
@@ -217,9 +219,6 @@ function describeProof(
   };
 }
 
-export const withoutValidTone = (cell: Cell): Cell =>
-  cell.tone === "valid" ? { ...cell, tone: "neutral" } : cell;
-
 /** Returns the sections to show below a verdict. They are green only if the verdict is. */
 export const below = (verdict: Cell, sections: Section[]): Section[] =>
   sections.map((it) =>
@@ -263,7 +262,10 @@ function summarizeQuestion(words: Words, proven: Proven, question: Question, ans
       ? decidingWithholding(authorization, subject.party, question, withholdingLogs)
       : undefined;
   const isStatus = subject.kind === "authorization" || subject.kind === "document";
-  const changeNotices = changedAnswerNotices(words, proven, question);
+  const changeNotices = [
+    ...changedAnswerNotices(words, proven, question),
+    ...transferNotices(words, proven, question),
+  ];
   let verdict = verdictOf(words, proven, question, answer);
   if (subject.kind === "operator" && verdict.tone === "valid" && decision?.action === "withhold")
     verdict = withheldVerdict(words, [decision.party], verdict);
@@ -337,8 +339,7 @@ function verdictOf(
   if (subject.kind === "benefit") return operators.eligibility(words, result as BenefitReason);
   if (subject.kind === "table") return records.inForce(words, version);
   if (isNeverIssued(proven, subject)) return words.answer("noDocument", "ended", words.t("neverIssued"));
-  if (subject.kind === "document")
-    return records.documentStatus(words, result as DocumentStanding | "no-document");
+  if (subject.kind === "document") return documentStatus(words, result as DocumentStanding | "no-document");
   return authorization
     ? operators.status(words, authorization.standing(effectiveMs, knownMs))
     : words.answer("noAuthorization", "ended");
@@ -358,12 +359,8 @@ function summarizeSections(
   const verdicts = answers.flatMap((it) => it.verdict ?? []);
   const proofTimes = { effectiveMs: proven.timeMs, knownMs: proven.timeMs };
   const names = authorizationsOf(proven).map((it) => operators.operatorName(words, proven, it, proofTimes));
-  const documents = proven.claims.flatMap((it) => (it.kind === "listing" && it.documents?.found) || []);
-  const subjects = new Set([
-    ...answers.map((it) => it.title),
-    ...names,
-    ...documents.map((it) => it.digest),
-  ]);
+  const issued = proven.claims.flatMap((it) => (it.kind === "listing" && it.documents?.found) || []);
+  const subjects = new Set([...answers.map((it) => it.title), ...names, ...issued.map((it) => it.digest)]);
   const combinedVerdict: Cell = { text: abbreviate(verdicts.map((it) => it.text)), tone: "neutral" };
   const defaultVerdict = words.answer(
     "result.verified",
@@ -416,8 +413,10 @@ export function sectionsOf(
     // Omit the section of a document that was never issued, because the verdict already says so.
     if (proven.question && isNeverIssued({ ...proven, claims: [claim] }, proven.question.subject))
       return [];
-    if (claim.documents) return records.documents(words, claim, asked, proven.timeMs);
-    if (claim.movements) return records.movements(words, claim.movements, asked.knownMs);
+    if (claim.documents) return documents(words, claim, asked, proven.timeMs);
+    if (claim.movements) return movements(words, proven, claim.movements, asked.knownMs);
+    // The section on a carnet's movements shows its missing exits.
+    if (claim.exitNotes) return [];
     if (claim.table) return records.table(words, claim.table, asked);
     const state = states.get(claim);
     if (state) return contractState(words, state, claim.records);

@@ -83,6 +83,9 @@ export const sanitize = (text: string): string =>
 export const clip = (text: string): string =>
   sanitize(text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text);
 
+export const withoutValidTone = (cell: Cell): Cell =>
+  cell.tone === "valid" ? { ...cell, tone: "neutral" } : cell;
+
 /** Builds a cell for a hash or a key. */
 export const code = (text: string): Cell => ({ text, isCode: true });
 

@@ -1,13 +1,10 @@
-/** Describes transactions, private records, documents and reference tables in human-readable text. */
+/** Describes transactions, private records and reference tables in human-readable text. */
 import { ACTIONS, DAY_MS } from "../aeo.js";
 import type { Proven } from "../bundle.js";
 import { equal } from "../bytes.js";
 import { decode, type Scalar } from "../cbor.js";
 import { RECORD_TYPES, type RecordType } from "../commitment.js";
 import { type Difference, type Exported, listedVersions } from "../exported.js";
-import { documentAt, type DocumentStanding, documentStanding } from "../issued.js";
-import type { ProvenListing } from "../listing.js";
-import type { Movements } from "../movements.js";
 import type { RecordVersion } from "../notarized.js";
 import { cborToJson } from "../notation.js";
 import { unlessRefused } from "../refused.js";
@@ -164,78 +161,6 @@ export function differences(words: Words, all: readonly Difference[]): Section {
   );
   const columns = [words.t("field"), words.t("inFile"), words.t("notarized")];
   return { title: words.t("differences", { count: words.count(rows.length) }), table: { columns, rows } };
-}
-
-export function documentStatus(words: Words, status: DocumentStanding | "no-document"): Cell {
-  if (status === "no-document") return words.answer("noDocument", "ended", words.t("notYetRecorded"));
-  const tone = status === "valid" ? "valid" : status === "issuer-unproven" ? "suspended" : "ended";
-  return words.answer(`document.${status}`, tone);
-}
-
-/**
- * Describes documents with their status at the requested times. If the proof lacks a document's history, shows its
- * status at the time of the proof instead.
- */
-export function documents(
-  words: Words,
-  listing: ProvenListing,
-  times: Times,
-  proofTimeMs: bigint,
-): Section[] {
-  const { digest, found = [] } = listing.documents ?? {};
-  if (found.length === 0) {
-    const verdict = words.answer("noDocument", "ended", words.t("neverIssued"));
-    return [{ title: joined([words.t("file.document"), digest]), verdict }];
-  }
-  return found.map((latest, index) => {
-    const history = listing.records[index]?.entries;
-    const document = history ? documentAt(history, times.effectiveMs, times.knownMs) : latest;
-    const title = words.t("document", {
-      kind: words.t(`kind.${latest.kind}`),
-      member: words.member(latest.issuer),
-    });
-    if (document === null) return { title, verdict: documentStatus(words, "no-document") };
-    const reason = latest.reason && `(${words.t(`revocation.${latest.reason}`)})`;
-    const latestStatus = joined([words.t(`document.${latest.status}`), reason], " ");
-    return {
-      title,
-      verdict: documentStatus(words, documentStanding(document, history ? times.effectiveMs : proofTimeMs)),
-      texts: latest.status === document.status ? [] : [words.t("later", { status: latestStatus })],
-      facts: facts(
-        [words.t("digest"), code(document.digest)],
-        [words.t("issuedAt"), words.time(document.issuedMs)],
-        [words.t("validity"), words.period(document.validFrom, document.validUntil)],
-        // `document.title` is the ownership of a transferable document, not a heading.
-        [words.t("holder"), document.title?.holder && code(document.title.holder)],
-        [words.t("revocation"), document.reason && words.t(`revocation.${document.reason}`)],
-        [words.t("replacedBy"), document.replacedBy && code(document.replacedBy)],
-      ),
-    };
-  });
-}
-
-export function movements(words: Words, { digest, found }: Movements, knownMs: bigint): Section {
-  const rows = found
-    .filter((it) => it.recordedMs <= knownMs)
-    .map(({ cancelledMs, ...crossing }) =>
-      cells(
-        {
-          text: `${crossing.number}. ${words.t(`movement.${crossing.movement}`)}, ${words.member(crossing.member)}`,
-          detail:
-            cancelledMs !== null && cancelledMs <= knownMs
-              ? `${words.t("cancelledAt")} ${words.time(cancelledMs)}`
-              : "",
-        },
-        crossing.late ? words.t("late", { day: words.day(crossing.day) }) : words.day(crossing.day),
-        words.list(crossing.goods.map((goods) => words.t("pieces", goods))),
-        crossing.voucher?.toString() ?? "",
-      ),
-    );
-  return {
-    title: words.t(rows.length > 0 ? "movements" : "noMovements"),
-    facts: facts([words.t("digest"), code(digest)]),
-    table: { columns: [words.t("change"), words.t("date"), words.t("goods"), words.t("voucher")], rows },
-  };
 }
 
 export function tableName(words: Words, { owner, name }: { owner: string; name: string }): string {
