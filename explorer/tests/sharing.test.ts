@@ -196,6 +196,27 @@ story("members share under an agreement, check documents and read tables", async
     await refusesChange(page, `/v1/documents/${expired}`, { movements: undefined });
   });
 
+  await step("a carnet names the member that recorded no exit, and an ended document can be made void", async () => {
+    const [toured, next] = ["toured", "next"].map((it) => createHash("sha256").update(`${it} ${id}`).digest("hex"));
+    const document = (member: string, command: string) => cli("--at", member, "document", ...command.split(" "));
+    const terms = "--kind ata-carnet --from 2026-01-01 --until 2026-06-30";
+    await document("cl-sna", `issue ${toured} ${terms} --items 2`);
+    await document("cl-sna", `move ${toured} export --day 2026-06-10 --goods 1:2`);
+    await document("pe-sunat", `move ${toured} import --day 2026-06-11 --goods 1:2`);
+    await document("cl-sna", `move ${toured} re-import --day 2026-06-20 --goods 1:2`);
+    await document("cl-sna", `issue ${next} ${terms} --replaces ${toured}`);
+    const page = await open("cl-sna", "officer", `/documents/${toured}`);
+    await see(page, "No exit recorded by Peru: 2 of item 1");
+    await see(page, VERIFIED);
+    await press(page, "Revoke");
+    const reason = page.getByLabel("Reason for revocation");
+    await reason.selectOption({ label: "Fraud or forgery" });
+    assert.equal(await reason.locator("option[value=lost]").count(), 0);
+    await press(page.getByRole("dialog"), "Revoke");
+    await see(page, "Revoked by Chile.");
+    assert.equal(await page.getByRole("button", { name: "Revoke", exact: true }).count(), 0);
+  });
+
   await step("a revocation reaches the partner, its proof and the list", async () => {
     await press(officer, "Revoke");
     await officer.getByLabel("Reason for revocation").selectOption({ label: "Lost or stolen" });

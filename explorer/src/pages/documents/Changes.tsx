@@ -9,7 +9,7 @@ import { FileDigest, type HashedFile } from "../../ui/FileDigest";
 import { FormDialog } from "../../ui/forms";
 import { Row } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
-import { useOpenFile } from "./parts";
+import { makesVoid, useOpenFile } from "./parts";
 
 export function Issue({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("documents", "common");
@@ -67,8 +67,11 @@ export function Issue({ onClose }: { onClose: () => void }): ReactElement {
   );
 }
 
-export function Revoke({ digest, onClose }: { digest: string; onClose: () => void }): ReactElement {
+/** The form of a revocation. A document that has ended can be revoked only as void. */
+export function Revoke(props: { digest: string; hasEnded: boolean; onClose: () => void }): ReactElement {
+  const { digest, hasEnded, onClose } = props;
   const t = useText("documents", "common");
+  const reasons = t.options("reason").filter(([reason]) => !hasEnded || makesVoid(reason));
   const draft = useDraft(`revoke-document:${digest}`, { reason: "" });
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { document: digest } };
@@ -80,7 +83,8 @@ export function Revoke({ digest, onClose }: { digest: string; onClose: () => voi
   return (
     <FormDialog title={t("revokeTitle")} submit={t("revoke")} draft={draft} danger onSubmit={submit} onClose={onClose}>
       <p>{t("revokeEffect")}</p>
-      <Select label={t("reason")} options={t.options("reason")} required {...draft.bind("reason")} />
+      <p>{t("voidEffect")}</p>
+      <Select label={t("reason")} options={reasons} required {...draft.bind("reason")} />
     </FormDialog>
   );
 }

@@ -14,7 +14,7 @@ import { Day, Hash, Issuer, Time, TransactionId, useMembers, Verdict } from "../
 import { Table } from "../../ui/tables";
 import { Revoke } from "./Changes";
 import { Movements, provesMovements } from "./Movements";
-import { openedFile, toneOf } from "./parts";
+import { makesVoid, openedFile, toneOf } from "./parts";
 
 type View = Schemas["DocumentView"];
 
@@ -61,8 +61,8 @@ export function Document({ digest }: { digest: string }): ReactElement {
   );
 }
 
-/** The statuses in which a document can still be revoked. */
-const REVOCABLE = ["valid", "not-yet-valid", "expired"];
+/** The statuses that an issuer or a holder records to end a document. */
+const ENDED = ["revoked", "replaced", "surrendered"];
 
 /** The document's verdict. `isFromFile` says whether this browser computed the digest from a file. */
 function DocumentVerdict({ view, isFromFile }: { view: View; isFromFile: boolean }): ReactElement {
@@ -83,12 +83,14 @@ function DocumentVerdict({ view, isFromFile }: { view: View; isFromFile: boolean
       <Verdict tone={toneOf(view.standing)} detail={isFromFile && view.standing === "valid" && t("unchanged")}>
         {t(`verdict.${view.standing}` as "verdict.valid", values)}
       </Verdict>
-      {hasAnyRole("officer") && view.issuer === member && REVOCABLE.includes(view.standing) && (
+      {hasAnyRole("officer") && view.issuer === member && !makesVoid(view.reason ?? "") && (
         <Actions>
           <Button onClick={() => setRevokeOpen(true)}>{t("revoke")}</Button>
         </Actions>
       )}
-      {isRevokeOpen && <Revoke digest={view.document} onClose={() => setRevokeOpen(false)} />}
+      {isRevokeOpen && (
+        <Revoke digest={view.document} hasEnded={ENDED.includes(view.standing)} onClose={() => setRevokeOpen(false)} />
+      )}
     </Stack>
   );
 }
@@ -185,6 +187,7 @@ function Provenance({ digest, view }: { digest: string; view: View | null }): Re
         queryKey={[
           digest,
           view?.standing,
+          view?.reason,
           view?.issuer_left_ms,
           view?.title?.number,
           view?.replaced_by,

@@ -7,6 +7,9 @@ import { Status, type Tone } from "../../ui/marks";
 
 export const isDigest = (text: string): boolean => /^[0-9a-f]{64}$/i.test(text);
 
+/** Whether a reason for a revocation means that the document was never valid. */
+export const makesVoid = (reason: string): boolean => reason === "error" || reason === "fraud";
+
 export const toneOf = (standing: string): Tone =>
   standing === "valid" ? "valid" : standing === "not-yet-valid" ? "neutral" : "ended";
 
