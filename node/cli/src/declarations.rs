@@ -123,6 +123,9 @@ impl TableOptions {
         if !renamed.is_empty() {
             output::notice(format_args!("{name}: columns: {}", renamed.join(", ")));
         }
+        for column in &summary.amounts {
+            output::notice(format_args!("{name}: {}", column.detail));
+        }
         reading::print_notices(&name, &summary.notices);
         if !summary.unread.is_empty() {
             output::notice(format_args!("{name}: not read: {}", summary.unread.join(", ")));

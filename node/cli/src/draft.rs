@@ -41,6 +41,17 @@ const INTRODUCTION: &str = "\
 draft = true
 ";
 
+const STATED_UNITS: &str = "
+# Each column of masses, quantities or money needs a scale, which states its unit. A mass has scale = 0 for kilograms,
+# 3 for tonnes, or -3 for grams. Other amounts have 0, or 3 for thousands. A column needs no scale if its heading is the
+# name of its field, or if another column has its units.
+stated_units = true
+";
+
+const OTHER_UNIT: &str = "\
+Another unit, such as pounds: choose no line, which stops the import, and convert the column in the file.
+For another power of ten, such as thousands of tonnes, write that scale.";
+
 const DIGEST_EXPLANATION: &str = "\
 A digest derives the reference from all imported columns. Partners see the reference, so leave out operators, remarks, notes,
 plates, vessels, seal numbers and transport documents.
@@ -241,19 +252,28 @@ fn write_comment(out: &mut String, text: &str) {
 
 fn render_draft(draft: &Draft) -> String {
     let mut out = INTRODUCTION.to_owned();
+    if draft.mapping.stated_units {
+        out += STATED_UNITS;
+        if !draft.titles.is_empty() {
+            write_comment(
+                &mut out,
+                &format!("The file says: {}", toml_value(&json!(draft.titles))),
+            );
+        }
+    }
     let mut options = json!(draft.mapping);
     // A question about a unit stands at its field.
     for question in draft.questions.iter().filter(|it| it.scaled_field().is_none()) {
         write_question(&mut out, question, &draft.questions, &mut options);
     }
-    let options =
-        options.as_object().into_iter().flatten().filter(|(name, _)| {
-            !["draft", "fields"].contains(&name.as_str()) && !is_for_one_run(name)
-        });
+    let options = options.as_object().into_iter().flatten().filter(|(name, _)| {
+        !["draft", "stated_units", "fields"].contains(&name.as_str()) && !is_for_one_run(name)
+    });
     for (index, (name, value)) in options.enumerate() {
         let _ =
             writeln!(out, "{}{name} = {}", if index == 0 { "\n" } else { "" }, toml_value(value));
     }
+    write_columns_read_by_heading(&mut out, draft);
     let unread = draft.columns.iter().filter(|it| !it.is_read && !it.samples.is_empty());
     for (index, column) in unread.enumerate() {
         out += if index == 0 { "\n# Columns that are not read:\n" } else { "" };
@@ -283,6 +303,45 @@ fn unit_question<'a>(draft: &'a Draft, field: &DraftField) -> Option<&'a Questio
 /// Whether a field needs several lines, because the user may have to complete one of them.
 fn is_subtable(draft: &Draft, field: &DraftField) -> bool {
     !field.codes.is_empty() || unit_question(draft, field).is_some()
+}
+
+/// Names the columns that need no entry in the mapping, because their headings are fields.
+fn write_columns_read_by_heading(out: &mut String, draft: &Draft) {
+    let fields = draft.fields.iter().filter(|it| it.state == State::Given && it.key.is_none());
+    for (index, field) in fields.enumerate() {
+        if index == 0 {
+            out.push_str("\n# Columns that are read because their headings are fields. To leave one out, list it in ignore = [...].\n");
+        }
+        // A draft examines only the first columns of a wide file.
+        let text = column_of(draft, field).map_or(field.name.clone(), |column| {
+            let name = toml_value(&json!(column.name));
+            format!("{name} as {}: first values {}", field.name, toml_value(&json!(column.samples)))
+        });
+        write_comment(out, &format!("  {text}"));
+    }
+}
+
+fn column_of<'a>(draft: &'a Draft, field: &DraftField) -> Option<&'a DraftColumn> {
+    draft.columns.iter().find(|it| Some(&it.name) == field.column.as_ref())
+}
+
+/// Writes the question about a column's unit, with one line for each usual answer.
+fn write_unit_question(out: &mut String, draft: &Draft, question: &Question) {
+    let mut units = draft.unit_questions.iter();
+    let Some(unit) = units.find(|it| question.scaled_field() == Some(it.field.as_str())) else {
+        return;
+    };
+    // The question arose from an error, such as a heading that contradicts an earlier answer.
+    if question.detail != unit.describe() {
+        write_comment(out, &question.detail);
+        write_comment(out, &format!("({})", question.hint));
+    }
+    write_comment(out, &format!("Choose one line: {}", unit.describe()));
+    for choice in &unit.choices {
+        let _ = write!(out, "#? scale = {:<2} ", choice.scale);
+        write_comment(out, &choice.describe(&unit.sample));
+    }
+    OTHER_UNIT.lines().for_each(|it| write_comment(out, it));
 }
 
 /// Writes a comment about a column that the mapping does not use. It shows the column's values, and
@@ -359,8 +418,7 @@ fn write_field(out: &mut String, draft: &Draft, field: &DraftField) {
         return;
     }
     out.push('\n');
-    let column = draft.columns.iter().find(|it| Some(&it.name) == field.column.as_ref());
-    match (field.state, &field.condition, column) {
+    match (field.state, &field.condition, column_of(draft, field)) {
         (State::Proposed, _, Some(column)) => write_comment(
             out,
             &format!("PROPOSED. First values: {}", toml_value(&json!(column.samples))),
@@ -428,11 +486,9 @@ fn write_field(out: &mut String, draft: &Draft, field: &DraftField) {
     }
     let _ = writeln!(out, "[fields.{name}]");
     steps.as_object_mut().and_then(|it| it.remove("codes"));
-    if let Some(Question { detail, hint, .. }) = unit_question(draft, field) {
+    if let Some(question) = unit_question(draft, field) {
         steps.as_object_mut().and_then(|it| it.remove("scale"));
-        write_comment(out, detail);
-        write_comment(out, &format!("({hint})"));
-        out.push_str("#? scale = ?\n");
+        write_unit_question(out, draft, question);
     }
     out.extend(
         steps

@@ -100,6 +100,7 @@ impl ReadOptions {
         let file = self.mapping.as_deref().map(read_mapping).transpose()?.unwrap_or_default();
         Ok(Mapping {
             draft: file.draft,
+            stated_units: file.stated_units,
             // These options apply to one input file only, so a mapping file cannot set them.
             typed_dates: self.typed_dates,
             typed_numbers: self.typed_numbers,

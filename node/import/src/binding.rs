@@ -168,7 +168,7 @@ impl Mapping {
             conditions.extend(
                 source.0.when.as_ref().map(|condition_field| (fields.len(), condition_field)),
             );
-            let steps = Steps::new(source.0.clone(), class(&name));
+            let steps = Steps::new(source.0.clone(), class(&name), self);
             fields.push(BoundField { name, column, origin, steps, when: None });
         }
         let mapped_count = fields.len();
@@ -200,7 +200,7 @@ impl Mapping {
                 Some(name) => {
                     field_indexes.insert(name.clone(), fields.len());
                     let origin = Origin::Columns(vec![index]);
-                    let steps = Steps::new(Rule::default(), class(&name));
+                    let steps = Steps::new(Rule::default(), class(&name), self);
                     fields.push(BoundField {
                         name,
                         column: heading.clone(),

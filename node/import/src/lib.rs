@@ -11,6 +11,7 @@
 //!
 //! # Invariants
 //! * An ambiguous value is refused, with the option that resolves it.
+//! * Every summary says how each column of masses, quantities or money was read.
 //! * No row is dropped silently: each row is part of a result, a [`RowError`] or a [`Notice`].
 //! * A [`Place`] identifies a row. A line number alone does not, because a JSON or XML file may
 //!   have several rows on one line.

@@ -23,6 +23,10 @@ pub struct Mapping {
     /// mapping.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub draft: bool,
+    /// Whether [`Rule::scale`] states the unit of each column of masses, quantities or money. An
+    /// import then refuses such a column if it lacks a scale, and guesses nothing if it has one.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub stated_units: bool,
     /// Character encoding of a text file.
     pub encoding: Option<String>,
     /// Separator between cells: one character, or `tab`.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use precinto_tabular::{Cell, Misread, Remedy, Spelling, normalize_to_ascii, typed_number};
 
 use crate::{
-    Rule,
+    Mapping, Rule,
     mapping::code_key,
     placeholder::{is_marker, is_placeholder},
     problem::misread,
@@ -66,6 +66,8 @@ impl Class {
 pub(crate) struct Steps {
     pub rule: Rule,
     pub class: Class,
+    /// The rule's `scale`, if it must be applied.
+    scale: Option<i8>,
     /// Translations, indexed by the result of [`code_key`]. An entry is `None` if it is ambiguous:
     /// two codes have that key, but different translations.
     translations_by_key: BTreeMap<String, Option<String>>,
@@ -76,7 +78,7 @@ pub(crate) struct Steps {
 }
 
 impl Steps {
-    pub(crate) fn new(rule: Rule, class: Class) -> Steps {
+    pub(crate) fn new(rule: Rule, class: Class, mapping: &Mapping) -> Steps {
         let mut translations_by_key = BTreeMap::new();
         for (from, to) in rule.codes.iter().filter(|(from, _)| !from.is_empty()) {
             let stored_translation =
@@ -89,7 +91,10 @@ impl Steps {
         let is_commodity = matches!(class, Class::Commodity | Class::TruncatedCommodity);
         let lengths =
             (conceals_lost_zero && rule.pad.is_none()).then(|| Lengths::new(is_commodity));
-        Steps { rule, class, translations_by_key, lengths }
+        // Scaling rewrites `108.0` as `108`, and refuses prose. A mapping that only states the
+        // record's own unit must give the same records as it did without that statement.
+        let scale = rule.scale.filter(|it| *it != 0 || !mapping.stated_units);
+        Steps { rule, class, scale, translations_by_key, lengths }
     }
 
     /// Records a cell's length in the first pass, before any cell is converted.
@@ -127,12 +132,12 @@ impl Steps {
         if cell.is_empty() {
             return Ok(cell);
         }
-        let Rule { pad, take, scale, round, prefix, .. } = &self.rule;
+        let Rule { pad, take, round, prefix, .. } = &self.rule;
         let mut cell = self.normalize(cell);
         if pad.is_some() || take.is_some() {
             cell = Cell::Text(pad_and_truncate(&cell, *pad, *take)?);
         }
-        if let Some(scale) = scale {
+        if let Some(scale) = self.scale {
             cell = typed_number(&format!("{}e{scale}", spelling.decimal(&cell)?));
         }
         if let Some(decimals) = round.map(usize::from) {

@@ -89,7 +89,8 @@ pub(crate) async fn list(
 ///
 /// The request fails with `not-newest` unless `follows` is the name's present version, or is absent
 /// for a new name. A kind has up to 50 mappings. Only a preview checks the mapping's fields and
-/// columns.
+/// columns. A new mapping for records or declarations should have `stated_units: true`, and answer
+/// the preview's `unit_questions`.
 ///
 /// Requires a role that is responsible for the import: `analyst`, `officer` or `inspector` for
 /// `declarations`, `officer` or `inspector` for `entries`, and otherwise the role of the import.

@@ -149,6 +149,40 @@ async fn a_reader_converts_a_sheet_to_declarations() {
 }
 
 #[tokio::test]
+async fn a_preview_reports_its_amounts_and_a_draft_asks_for_their_units() {
+    let api = api();
+    let headings = RESULTS.replace("lines/0/net_mass", "Net weight");
+    let mut form = form(&format!("In tonnes\n\n{headings}{}", result("A-1", 1, "100630", "412")));
+    form["draft"] = true.into();
+    form["mapping"] = json!({ "zone": "UTC", "fields": { "lines/0/net_mass": "Net weight" } });
+    let answer = preview(&api, "control-result", form.clone()).await.json();
+    let read_as = json!({ "amount": "412", "unit": "KGM" });
+    let detail = "Net weight: 412 is read as 412 kg; the largest is 412 kg";
+    let amounts = json!([{
+        "column": "Net weight", "written": "412", "read_as": read_as, "largest": [read_as], "detail": detail,
+    }]);
+    assert_eq!(answer["amounts"], amounts, "{answer}");
+    assert!(answer["notices"].to_string().contains("unstated-units"), "{answer}");
+    let choice = |scale: i8, unit: &str| json!({ "scale": scale, "unit": unit, "power": 0 });
+    let questions = json!([{
+        "field": "lines/0/net_mass", "column": "Net weight", "titles": ["In tonnes"], "sample": "412",
+        "required": true, "choices": [choice(0, "KGM"), choice(3, "TNE"), choice(-3, "GRM")],
+    }]);
+    assert_eq!([&answer["unit_questions"], &answer["draft"]["unit_questions"]], [&questions; 2]);
+
+    form["mapping"] = answer["draft"]["mapping"].clone();
+    form["mapping"]["draft"] = false.into();
+    let refused = preview(&api, "control-result", form.clone()).await.json();
+    assert_eq!(refused["rows"][0]["errors"][0]["code"], "unknown-unit", "{refused}");
+    form["mapping"]["fields"]["lines/0/net_mass"]["scale"] = 3.into();
+    let saved = json!({ "name": "Tonnes", "mapping": form["mapping"] });
+    let saved = api.post("/v1/mappings/control-result", saved).await.json();
+    assert_eq!(saved["mappings"][0]["mapping"], form["mapping"], "{saved}");
+    let answer = preview(&api, "control-result", form).await.json();
+    assert_eq!(answer["rows"][0]["document"]["lines"][0]["net_mass"], "412000", "{answer}");
+}
+
+#[tokio::test]
 async fn rows_on_one_line_are_told_apart() {
     let object = |reference| {
         let row = result(reference, 1, "100630", "5");

@@ -12,6 +12,7 @@
 pub(crate) mod columns;
 pub(crate) mod labels;
 mod questions;
+mod units;
 
 use std::{
     collections::BTreeMap,
@@ -28,7 +29,7 @@ use crate::{
     aeo::AuthorizationTarget,
     mapping::{code_key, eq_folded},
     placeholder::is_placeholder,
-    records::{self, RecordTarget},
+    records::{self, RecordTarget, UnitQuestion},
 };
 
 /// Number of sample values that a draft shows for each column.
@@ -58,6 +59,10 @@ pub struct Draft {
     pub fields: Vec<DraftField>,
     /// The open decisions, beginning with those about the whole file.
     pub questions: Vec<Question>,
+    /// The question about the unit of each column of amounts. The open ones are in `questions` too.
+    pub unit_questions: Vec<UnitQuestion>,
+    /// The texts above the headings, which may state a unit.
+    pub titles: Vec<String>,
     /// The usual optional fields that have no source.
     pub optional: Vec<DraftField>,
     /// Whether a field has a source that the import would not find without the draft.
@@ -159,6 +164,11 @@ pub(crate) trait ImportTarget {
 
     /// Proposes sources for the fields that have none.
     fn propose(&self, sources: &mut Sources<'_>);
+
+    /// Returns the question about each column of amounts; `None` if no field is an amount.
+    fn unit_questions(&self, _: &Sources<'_>, _: &Mapping) -> Option<Vec<UnitQuestion>> {
+        None
+    }
 
     /// Returns the fields that need a source. `values` returns all values of a field, if they are
     /// known.
@@ -282,19 +292,16 @@ impl<'a> Sources<'a> {
         self.fields.contains_key(field)
     }
 
-    /// Proposes a column for a field, and returns the new rule. Returns `None` if the field already
-    /// has a source.
-    pub(crate) fn assign(&mut self, field: &str, column: &'a Column) -> Option<&mut Rule> {
-        if self.has(field) {
-            return None;
+    /// Proposes a column for a field, unless the field already has a source.
+    pub(crate) fn assign(&mut self, field: &str, column: &'a Column) {
+        if !self.has(field) {
+            self.free_columns.retain(|it| it.index != column.index);
+            self.set_if_absent(field, rule_of(column));
+            self.fields.entry(field.into()).and_modify(|source| {
+                source.column = Some(column);
+                source.positions = vec![column.index];
+            });
         }
-        self.free_columns.retain(|it| it.index != column.index);
-        self.set_if_absent(field, rule_of(column));
-        self.fields.get_mut(field).map(|source| {
-            source.column = Some(column);
-            source.positions = vec![column.index];
-            &mut source.rule
-        })
     }
 
     /// Frees the column that a field has by its heading alone, if the column passes `test`.
@@ -509,6 +516,11 @@ impl Draft {
             field.note = target.note(&field.name);
         }
         questions.answers.fields.clone_from(&mapping.fields);
+        let unit_questions = target.unit_questions(&sources, &mapping);
+        mapping.stated_units |= unit_questions.is_some();
+        questions.answers.stated_units = mapping.stated_units;
+        let unit_questions = unit_questions.unwrap_or_default();
+        questions.ask_about_units(&unit_questions, &sources);
         let required =
             fields.iter().filter(|it| it.state == State::Required).map(|it| it.name.as_str());
         let notices = questions.run_trial_imports(&mut input, target, required.clone());
@@ -547,7 +559,18 @@ impl Draft {
                 .collect(),
         };
         let columns = columns.iter().map(column).collect();
-        Ok(Draft { mapping, columns, fields, optional, adds_sources, questions: questions.open })
+        let mut draft = Draft {
+            mapping,
+            columns,
+            fields,
+            optional,
+            adds_sources,
+            questions: questions.open,
+            unit_questions,
+            titles: records::titles(&head),
+        };
+        draft.prepare_unit_answers();
+        Ok(draft)
     }
 
     /// Whether the draft is worth showing after a failed import. The import's error already

@@ -98,7 +98,8 @@ pub(super) struct Questions {
 impl Questions {
     /// Adds a question, and answers it provisionally. Returns whether the question is new.
     pub(super) fn add(&mut self, question: Question) -> bool {
-        // A unit needs no provisional answer, because its error hides no other cell's error.
+        // The error of a unit hides no other cell's error, so the trials can continue without an
+        // answer.
         if question.scaled_field().is_some() {
             let is_new = self.open.iter().all(|it| it.remedy != question.remedy);
             self.open.extend(is_new.then_some(question));

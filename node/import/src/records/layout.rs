@@ -14,7 +14,7 @@ use super::{
     exported::{self, MARKER},
     shape::{Shape, Step, field_name},
     tree::{Origin, Source, Tree},
-    units::UnitCheck,
+    units::{Measure, Tally, UnitCheck},
     value::Kind,
 };
 use crate::{
@@ -39,7 +39,7 @@ pub(super) struct Layout {
     export: Option<ExportLayout>,
     /// Whether the rows are declarations for scoring, as opposed to records that will be stored.
     pub has_declarations: bool,
-    units: UnitCheck,
+    pub units: UnitCheck,
     /// Whether a bound field belongs to a conveyance list.
     has_conveyances: bool,
     /// The fields of a declaration whose headings are ambiguous. Such a field takes only the values
@@ -141,6 +141,7 @@ impl Layout {
     /// unread instead of causing errors.
     pub(super) fn for_declarations(
         shape: &Shape,
+        head: &Head,
         mut binding: Binding,
         key_index: usize,
         ambiguous_fields: Vec<String>,
@@ -152,11 +153,11 @@ impl Layout {
             fields: paths(shape, &binding),
             has_conveyances: has_conveyances(&binding),
             ambiguous_fields,
+            units: UnitCheck::new(shape, head, &binding),
             binding,
             key_index,
             export: None,
             has_declarations: true,
-            units: UnitCheck::default(),
         }
     }
 
@@ -200,12 +201,12 @@ impl Layout {
                     marker.map(|marker_index| ExportLayout { marker_index, field_names: names });
                 Ok(Layout {
                     has_conveyances: has_conveyances(&binding),
+                    units: UnitCheck::new(shape, head, &binding),
                     binding,
                     fields,
                     key_index,
                     export,
                     has_declarations: false,
-                    units: UnitCheck::default(),
                     ambiguous_fields: Vec::new(),
                 })
             }
@@ -275,7 +276,12 @@ impl Layout {
 
     /// Reads a row's cells into the nested fields of a record, and returns them with the row's
     /// errors. After an error, only a declaration keeps its other fields, which are screened.
-    pub(super) fn tree(&self, row: &Row, doubts: &mut Doubts) -> (Option<Tree>, Vec<RowError>) {
+    pub(super) fn tree(
+        &self,
+        row: &Row,
+        doubts: &mut Doubts,
+        tally: &mut Tally,
+    ) -> (Option<Tree>, Vec<RowError>) {
         let (cells, mut errors) = match self.cells(row, doubts) {
             Ok(cells_and_errors) => cells_and_errors,
             Err(errors) => return (None, errors),
@@ -302,12 +308,15 @@ impl Layout {
             {
                 continue;
             }
-            if let Err(misread) = self.units.check(&self.binding, field, row, text_of) {
-                // Quote the number as the file has it, before any `scale`.
-                let written = bound.columns().first().map_or(cell, |it| &row.cells[*it]);
-                errors.push(RowError::for_cell(place, &bound.column, written.text(), misread));
-                continue;
-            }
+            let unit = match self.units.check(&self.binding, field, row, text_of) {
+                Ok(unit) => unit,
+                Err(misread) => {
+                    // Quote the number as the file has it, before any `scale`.
+                    let written = bound.columns().first().map_or(cell, |it| &row.cells[*it]);
+                    errors.push(RowError::for_cell(place, &bound.column, written.text(), misread));
+                    continue;
+                }
+            };
             // If no model reads the field, pass its unreadable text on. The node warns of it.
             let or_text = |misread| {
                 let is_unscored = self.has_declarations && is_unscored_field(&bound.name);
@@ -317,6 +326,11 @@ impl Layout {
                 true => self.conveyance_value((row, field), cell, doubts),
                 false => self.value(kind, cell).or_else(or_text).map(Some),
             };
+            if let (Some(unit), Ok(Some(Value::String(amount))), None) =
+                (unit, &value, &row.problem)
+            {
+                tally.add((field, bound), row, Measure { amount: amount.clone(), unit: unit.code });
+            }
             match value {
                 Ok(None) => {}
                 Ok(Some(value)) => tree.insert(

@@ -156,6 +156,8 @@ pub(super) fn read<E>(
         columns: Vec::new(),
         unread: Vec::new(),
         notices: Vec::new(),
+        amounts: Vec::new(),
+        unit_questions: Vec::new(),
         rows: lines.len() as u64,
         incomplete: BTreeSet::new(),
     })

@@ -8,6 +8,7 @@ mod exported;
 mod layout;
 mod listing;
 mod merging;
+mod places;
 mod proposing;
 mod rivals;
 mod shape;
@@ -37,11 +38,13 @@ use self::{
     merging::{Group, Repeats},
     shape::Shape,
     tree::Tree,
+    units::Tally,
 };
 pub use self::{
     exported::{Export, ExportedRow},
     listing::ExportLine,
     rivals::find_conflicts,
+    units::{AmountColumn, Measure, UnitChoice, UnitQuestion},
 };
 use crate::{
     Decision, Mapping, Notice, Place, RowError,
@@ -49,6 +52,7 @@ use crate::{
     survey::Table,
 };
 pub(crate) use proposing::RecordTarget;
+pub(crate) use units::{UNKNOWN_UNIT, titles};
 
 /// A document that was built from one row or from several. It has not been checked against its
 /// schema.
@@ -164,6 +168,11 @@ pub struct Summary {
     pub unread: Vec<String>,
     /// Notices about how the file was read, which the user should check.
     pub notices: Vec<Notice>,
+    /// The way in which each column of masses, quantities or money was read. A column from which no
+    /// number was read has no entry.
+    pub amounts: Vec<AmountColumn>,
+    /// The question about the unit of each such column, even if the mapping has the answer.
+    pub unit_questions: Vec<UnitQuestion>,
     /// Number of rows, without those that a notice reports as skipped.
     pub rows: u64,
     /// Places of the records whose reference appears again further down. These records are
@@ -247,6 +256,8 @@ fn read_rows<E: From<Error>>(
             .extend(assembler.formatted_references.notice("shown-references", formatted_message));
     }
     assembler.summary.notices.extend(assembler.doubts.notices());
+    let Layout { units, binding, .. } = &assembler.layout;
+    assembler.tally.finish(units, binding, &mut assembler.summary);
     Ok(assembler.summary)
 }
 
@@ -261,6 +272,7 @@ struct RecordAssembler {
     first_places: BTreeMap<[u8; 16], Place>,
     repeats: Repeats,
     doubts: Doubts,
+    tally: Tally,
     /// References that a spreadsheet displays differently from their stored number.
     formatted_references: Examples,
     stray_detector: Option<StrayRowDetector>,
@@ -278,6 +290,8 @@ impl RecordAssembler {
             columns: fields.iter().map(|it| (it.name.clone(), it.column.clone())).collect(),
             unread: unread.iter().map(|it| it.1.clone()).filter(|it| !it.is_empty()).collect(),
             notices,
+            amounts: Vec::new(),
+            unit_questions: Vec::new(),
             rows: 0,
             incomplete: BTreeSet::new(),
         };
@@ -293,6 +307,7 @@ impl RecordAssembler {
             first_places: BTreeMap::new(),
             repeats: Repeats::default(),
             doubts: Doubts::default(),
+            tally: Tally::default(),
             formatted_references: Examples::default(),
             summary,
         }
@@ -325,7 +340,8 @@ impl RecordAssembler {
         let finished = self.group.take_if(|it| reference.is_none() || it.reference != reference);
         let mut group = self.group.take().unwrap_or_else(|| self.start_group(reference, place));
         group.errors.extend(current_error);
-        group.add(place, self.layout.tree(row, &mut self.doubts));
+        self.tally.sample(&self.layout.units, &self.layout.binding, row);
+        group.add(place, self.layout.tree(row, &mut self.doubts, &mut self.tally));
         self.group = Some(group);
         finished.map(|it| self.finish(it))
     }

@@ -11,12 +11,13 @@ use super::{
     },
     declarations, derived,
     layout::{self, key_field_of},
+    places::{self, has_place_codes, review_places},
     shape::{Shape, field_name},
-    units,
+    units::{self, UnitQuestion},
     value::Kind,
 };
 use crate::{
-    Mapping, Notice, RowError, Rule, aeo, currency,
+    BoundField, Mapping, Notice, RowError, Rule, aeo, currency,
     draft::{
         DateReader, DraftField, ImportTarget, Input, Reading, Sources, State,
         columns::Column,
@@ -55,10 +56,13 @@ const NOTES: [(&str, &str); 14] = [
     ),
     (HS, "needs hs_edition; take = 6 shortens a national code"),
     ("lines/0/origin", "needs lines/0/hs; without an HS code, only the route has countries"),
-    ("lines/0/net_mass", "needs lines/0/hs; in kilograms: scale = 3 reads tonnes"),
+    (
+        "lines/0/net_mass",
+        "needs lines/0/hs, and scale: 0 for kilograms, 3 for tonnes, -3 for grams",
+    ),
     (
         "irregularities/0/quantity/amount",
-        "needs irregularities/0/quantity/unit, and scale if the heading names another unit or a multiplier",
+        "needs irregularities/0/quantity/unit; if that is a constant, also scale: 0 if the numbers are in that unit",
     ),
     (
         "result",
@@ -153,9 +157,7 @@ impl RecordTarget {
             Some(Kind::UpperCaseCode(list)) if list == "countries" => {
                 column.is_mostly(|it| country(it).is_some())
             }
-            Some(Kind::UpperCaseCode(list)) if list == "places" => {
-                column.is_mostly(|it| it.replace(' ', "").len() == 5)
-            }
+            Some(Kind::UpperCaseCode(list)) if list == "places" => has_place_codes(column),
             Some(_) if field == "reference" => {
                 !column.is_row_counter() && column.is_mostly(is_reference)
             }
@@ -186,7 +188,7 @@ impl RecordTarget {
     fn propose_by_headings(&self, sources: &mut Sources<'_>, fields: &[String]) {
         for column in sources.free_columns.clone() {
             let mut candidates = self.candidate_fields(&column.heading, fields);
-            let (name, scale) = units::split_mass_unit(&column.heading);
+            let name = units::without_mass_unit(&column.heading);
             let masses = self.candidate_fields(name, fields).into_iter();
             candidates.extend(masses.filter(|it| it.ends_with("mass")));
             // A heading such as `Type` or `Unit` is ambiguous. Accept it only if most of the
@@ -208,10 +210,8 @@ impl RecordTarget {
                 field.starts_with("irregularities/") && (sources.has(DRUG) || !sources.has(HS))
             });
             let line_field = candidates.iter().find(|it| it.starts_with("lines/"));
-            if let Some(field) = irregularity_field.or(line_field).or(candidates.first())
-                && let Some(rule) = sources.assign(field, column)
-            {
-                rule.scale = scale.filter(|it| *it != 0);
+            if let Some(field) = irregularity_field.or(line_field).or(candidates.first()) {
+                sources.assign(field, column);
             }
         }
     }
@@ -369,6 +369,7 @@ impl ImportTarget for RecordTarget {
     }
 
     fn propose(&self, sources: &mut Sources<'_>) {
+        review_places(&self.shape, sources);
         if self.record_type == RecordType::ControlResult {
             self.propose_control_result_fields(sources);
             propose_names(sources);
@@ -382,6 +383,25 @@ impl ImportTarget for RecordTarget {
         } else if key_field_of(self.record_type) == "reference" && candidates.is_empty() {
             sources.set_if_absent("reference", digest_rule);
         }
+    }
+
+    fn unit_questions(
+        &self,
+        sources: &Sources<'_>,
+        mapping: &Mapping,
+    ) -> Option<Vec<UnitQuestion>> {
+        let binding = mapping.bind_partly(sources.head, |it| self.field(it)).ok()?;
+        let question = |field: &BoundField| {
+            let mut question = UnitQuestion::new(&self.shape, sources.head, &binding, field)?;
+            let mut values =
+                sources.columns.get(field.columns()[0]).into_iter().flat_map(|it| &it.values);
+            if let Some(sample) = values.find_map(|(cell, _)| units::sample_of(cell)) {
+                question.sample = sample.into();
+            }
+            Some(question)
+        };
+        let has_amounts = self.shape.field_names().iter().any(|it| units::is_amount(it));
+        has_amounts.then(|| binding.fields.iter().filter_map(question).collect())
     }
 
     fn required(
@@ -451,10 +471,9 @@ impl ImportTarget for RecordTarget {
     }
 
     fn note(&self, field: &str) -> Option<&'static str> {
-        NOTES
-            .iter()
-            .find(|it| self.record_type == RecordType::ControlResult && it.0 == field)
-            .map(|it| it.1)
+        let is_control_result = self.record_type == RecordType::ControlResult;
+        let note = NOTES.iter().find(|it| is_control_result && it.0 == field).map(|it| it.1);
+        note.or(places::is_place(&self.shape, field).then_some(places::NOTE))
     }
 
     fn optional(&self) -> &'static [&'static str] {

@@ -1,17 +1,33 @@
-//! Detects an amount's unit or currency from its column heading or its cell's display format.
+//! Checks the unit or the currency of each amount.
+//!
+//! A mapping with `stated_units` answers a [question](questions) about each column of amounts. Only
+//! a known unit in the column's heading or in a cell's display format can contradict that answer.
+//!
+//! Without an answer, the amount has the record's unit, unless a word in the heading might be
+//! another unit or a multiplier. These guesses protect older mappings. Never add to them: no rule
+//! about headings can be complete, so every import also [reports](amounts) how it read the column.
 
+mod amounts;
 mod joined;
+mod questions;
+mod stated;
 mod unbracketed;
 
 use std::{cell::RefCell, collections::BTreeMap};
 
-use precinto_tabular::{Cell, Misread, Remedy, Row, fold};
+use precinto_tabular::{Cell, Head, Misread, Remedy, Row, fold};
 
+pub(crate) use self::questions::{UNKNOWN_UNIT, titles};
+pub(super) use self::{amounts::Tally, questions::sample_of};
+pub use self::{
+    amounts::{AmountColumn, Measure},
+    questions::{UnitChoice, UnitQuestion},
+};
 use self::{
     joined::{separate_words, unit_at_end},
-    unbracketed::{Amount, doubtful_words, is_plural},
+    unbracketed::{Amount, doubtful_words, is_plural, unit_named},
 };
-use super::declarations;
+use super::{declarations, shape::Shape};
 use crate::{Binding, binding::BoundField, currency, draft::labels::Labels, problem::misread};
 
 /// Codes of units and currencies, with their unambiguous symbols in lower case.
@@ -51,6 +67,19 @@ pub(super) fn code_for_symbol(symbol: &str) -> Option<&'static str> {
         .iter()
         .find(|(_, symbols)| symbols.split(' ').any(|it| it == lower))
         .map(|(code, _)| *code)
+}
+
+/// Returns the usual symbol or the name of a unit. A currency keeps its code.
+fn symbol(code: &str) -> String {
+    let symbols = SYMBOLS.iter().find(|it| it.0 == code && currency::find_code(code).is_none());
+    let name = || Labels::named("units")?.codes.iter().find(|it| it.0 == code).map(|it| it.1);
+    let known = symbols.and_then(|it| it.1.split(' ').next()).or_else(name);
+    known.map_or(code.into(), str::to_lowercase)
+}
+
+/// Whether a field is a mass, a quantity or a sum of money.
+pub(super) fn is_amount(field: &str) -> bool {
+    RecordUnit::of(field, |_| None).is_some()
 }
 
 /// Returns the power of ten that converts an amount from one unit to another.
@@ -151,30 +180,29 @@ impl<'a> Heading<'a> {
     }
 }
 
-/// Splits the heading of a mass into its name and the power of ten that converts its unit to
-/// kilograms. The power is `None` unless a metric symbol alone states the unit.
-pub(super) fn split_mass_unit(heading: &str) -> (&str, Option<i8>) {
+/// Returns the heading of a mass without its unit.
+pub(super) fn without_mass_unit(heading: &str) -> &str {
     if heading.len() > MAX_HEADING_BYTES {
-        return (heading, None);
+        return heading;
     }
     let Heading { name, bracketed, last_word } = Heading::with_unbracketed_units(heading);
-    let to_kilograms = |symbol| scale(code_for_symbol(symbol)?, "KGM");
-    let words: Vec<&str> = bracketed.into_iter().flat_map(words).collect();
-    match (&words[..], last_word) {
-        ([symbol], None) => (name, to_kilograms(*symbol)),
-        ([], Some(symbol)) if to_kilograms(symbol).is_some() => {
-            (heading.rsplit_once(symbol).map_or(name, |it| it.0), to_kilograms(symbol))
-        }
-        _ => (name, None),
-    }
+    let is_mass = |word: &&str| code_for_symbol(word).is_some_and(|it| scale(it, "KGM").is_some());
+    let has_bracketed_word = bracketed.into_iter().flat_map(words).next().is_some();
+    let symbol = last_word.filter(is_mass).filter(|_| !has_bracketed_word);
+    symbol.and_then(|it| heading.rsplit_once(it)).map_or(name, |it| it.0)
 }
 
 /// The meaning of a column's headings for an amount in a given unit.
+#[derive(Default)]
 struct Reading {
     /// The unit or the currency that the headings state.
     unit: Option<String>,
     /// The reason why the headings might state something else, such as an unknown word.
     doubt: Option<String>,
+    /// A unit that the headings spell out, and that converts to the record's unit.
+    spelt_unit: Option<&'static str>,
+    /// Whether the headings have a number such as `100` or `'000`.
+    has_round_number: bool,
 }
 
 /// Describes an unknown word that has the place of a unit.
@@ -185,12 +213,12 @@ fn doubt_about(word: &str) -> String {
 }
 
 /// The unit or the currency in which a record states an amount.
-struct RecordUnit {
+pub(super) struct RecordUnit {
     /// The code, unless the row states none.
-    code: Option<String>,
+    pub code: Option<String>,
     is_money: bool,
-    /// Whether the field has a fixed unit, so that neither the mapping nor the row states one.
-    is_fixed: bool,
+    /// The field that has the code; `None` if the amount's field has a fixed unit.
+    unit_field: Option<String>,
 }
 
 impl RecordUnit {
@@ -200,14 +228,19 @@ impl RecordUnit {
         let found = field.strip_suffix("/found").map(|it| it.replace("/checked/", "/"));
         let name = found.as_deref().unwrap_or(field);
         if name.ends_with("mass") || name.ends_with("weight") {
-            return Some(RecordUnit { code: Some("KGM".into()), is_money: false, is_fixed: true });
+            return Some(RecordUnit {
+                code: Some("KGM".into()),
+                is_money: false,
+                unit_field: None,
+            });
         }
         let is_found_amount =
             found.is_some() && (name.ends_with("/quantity") || name.ends_with("/value"));
         let parent = name.strip_suffix("/amount").or(is_found_amount.then_some(name))?;
         let is_money = !parent.ends_with("quantity");
-        let code = field_text(&format!("{parent}/{}", if is_money { "currency" } else { "unit" }));
-        Some(RecordUnit { code: code.map(|it| it.to_uppercase()), is_money, is_fixed: false })
+        let unit_field = format!("{parent}/{}", if is_money { "currency" } else { "unit" });
+        let code = field_text(&unit_field).map(|it| it.to_uppercase());
+        Some(RecordUnit { code, is_money, unit_field: Some(unit_field) })
     }
 
     /// Returns the unit or the currency that a symbol or a code stands for.
@@ -257,7 +290,7 @@ impl RecordUnit {
         if texts.iter().any(|it| it.len() > MAX_HEADING_BYTES) {
             let doubt =
                 format!("of more than {MAX_HEADING_BYTES} bytes, too long to search for a unit");
-            return Reading { unit: None, doubt: Some(doubt) };
+            return Reading { doubt: Some(doubt), ..Reading::default() };
         }
         let texts = texts.map(separate_words);
         let headings = texts.each_ref().map(|it| Heading::with_unbracketed_units(it));
@@ -277,7 +310,8 @@ impl RecordUnit {
             (false, false) => Amount::InStatedUnit,
         };
         // A plural is a likely unit in a mass's own heading, but names the goods in a group's.
-        let is_assumed = amount == Amount::InStatedUnit && self.is_fixed && unit.is_none();
+        let is_assumed =
+            amount == Amount::InStatedUnit && self.unit_field.is_none() && unit.is_none();
         let amounts = [if is_assumed { Amount::InAssumedUnit } else { amount }, amount, amount];
         let mut unknown = None;
         for ((heading, written), amount) in headings.iter().zip(&written).zip(amounts) {
@@ -297,7 +331,14 @@ impl RecordUnit {
                 }
             }
         }
-        Reading { unit: unit.map(Into::into), doubt: unknown.map(doubt_about) }
+        let all_words = written.iter().flat_map(|it| it.bracketed.iter().chain([&it.name]));
+        let converts = |unit: &&str| self.code.as_deref().and_then(|it| scale(unit, it)).is_some();
+        Reading {
+            unit: unit.map(Into::into),
+            doubt: unknown.map(doubt_about),
+            spelt_unit: all_words.flat_map(|it| words(it)).filter_map(unit_named).find(converts),
+            has_round_number: texts.iter().any(|it| it.contains("00")),
+        }
     }
 }
 
@@ -313,34 +354,54 @@ type ReadingKey = (usize, usize, Option<String>);
 
 /// Checks the units of one table. It reads each heading once for each unit, because a reading takes
 /// longer than the rest of a row's import.
-#[derive(Default)]
 pub(super) struct UnitCheck {
+    /// The question about each column of amounts, by the index of its bound field.
+    questions: BTreeMap<usize, UnitQuestion>,
     readings: RefCell<BTreeMap<ReadingKey, Reading>>,
 }
 
 impl UnitCheck {
+    pub(super) fn new(shape: &Shape, head: &Head, binding: &Binding) -> UnitCheck {
+        let question =
+            |(index, field)| Some((index, UnitQuestion::new(shape, head, binding, field)?));
+        let questions = binding.fields.iter().enumerate().filter_map(question).collect();
+        UnitCheck { questions, readings: RefCell::default() }
+    }
+
     /// Checks that the unit in an amount's display format or heading matches the unit that the
     /// record would have. A group heading and a remark beside the headings count as the column's
     /// heading. `field_text` returns the value of another field in the same row.
+    ///
+    /// Returns the record's unit, or `None` if the field takes no amounts from a column.
     pub(super) fn check(
         &self,
         binding: &Binding,
         field_index: usize,
         row: &Row,
         field_text: impl Fn(&str) -> Option<String>,
-    ) -> Result<(), Misread> {
+    ) -> Result<Option<RecordUnit>, Misread> {
         let field = &binding.fields[field_index];
-        let Some(record) = RecordUnit::of(&field.name, field_text) else { return Ok(()) };
+        let Some(question) = self.questions.get(&field_index) else { return Ok(None) };
+        let Some(record) = RecordUnit::of(&field.name, field_text) else { return Ok(None) };
+        let has_mark = binding.mapping.stated_units;
+        if has_mark && question.is_required && field.scale().is_none() {
+            return Err(question.unanswered(&row.cells[field.columns()[0]]));
+        }
+        let stated_scale = field.scale().filter(|_| has_mark);
         let mut readings = self.readings.borrow_mut();
         if readings.len() >= MAX_READINGS {
             readings.clear();
         }
-        field.columns().iter().try_for_each(|&column| {
-            let key = (field_index, column, record.code.clone());
-            let read =
-                || record.read_headings(&field.name, &field.column, binding.captions(column));
-            check_cell(field, &record, readings.entry(key).or_insert_with(read), &row.cells[column])
-        })
+        for &column in field.columns() {
+            let read = || match stated_scale {
+                Some(_) if binding.mapping.is_harmless(&field.column) => Reading::default(),
+                _ => record.read_headings(&field.name, &field.column, binding.captions(column)),
+            };
+            let reading =
+                readings.entry((field_index, column, record.code.clone())).or_insert_with(read);
+            check_cell(field, &record, reading, &row.cells[column], stated_scale)?;
+        }
+        Ok(Some(record))
     }
 }
 
@@ -349,6 +410,7 @@ fn check_cell(
     record: &RecordUnit,
     reading: &Reading,
     cell: &Cell,
+    stated_scale: Option<i8>,
 ) -> Result<(), Misread> {
     let remedy = || Remedy::new("fields", &[&field.name]);
     let heading_unit = reading.unit.as_deref();
@@ -376,7 +438,7 @@ fn check_cell(
              millions. If no power of ten fits, as for pounds or another currency, convert the column \
              and correct its {place}"
         );
-        return Err(misread(reason, hint).with_code("unknown-unit").with_remedy(remedy()));
+        return Err(misread(reason, hint).with_code(UNKNOWN_UNIT).with_remedy(remedy()));
     }
     let Some(record_unit) = record.code.as_deref() else { return Ok(()) };
     let is_money = record.is_money;
@@ -412,7 +474,10 @@ fn check_cell(
             return check_unit(&format!("shown in {symbol}"), unit, "correct the cell's format");
         }
     }
-    // With `scale = 0`, the mapping states that the heading's unit must be ignored.
+    if let Some(given) = stated_scale {
+        return stated::check(field, record, reading, given);
+    }
+    // With `scale = 0`, an older mapping says that the heading's unit must be ignored.
     let Some(unit) = heading_unit.filter(|_| field.scale() != Some(0)) else { return Ok(()) };
     // The `scale` includes any multiplier, as in the Spanish `(miles USD)`, "thousands of USD".
     if (reading.doubt.is_some() || is_money) && scale(unit, record_unit).is_some() {

@@ -315,17 +315,14 @@ fn draft_of(kind: Kind, file: &str) -> Draft {
 }
 
 #[test]
-fn a_draft_asks_for_an_unknown_unit_and_never_answers() {
+fn a_draft_asks_for_a_unit_and_never_answers() {
     let mass = "lines/0/net_mass";
-    for unit in ["TM", "tonelada", "1000 t", "lb"] {
+    for unit in ["kg", "t", "TM", "tonelada", "1000 t", "lb"] {
         let draft = draft_of(RESULTS, &format!("NCM,Peso neto ({unit})\n100590,24.5\n100590,3"));
         assert_eq!(draft.mapping.fields[mass].0.scale, None, "{unit}");
         let fields = draft.questions.iter().filter_map(|it| it.scaled_field());
         assert_eq!(Vec::from_iter(fields), [mass], "{unit}");
     }
-    let draft =
-        Draft::new(Cursor::new("NCM,Peso neto (t)\n100590,24.5"), RESULTS, &Mapping::default());
-    assert_eq!(draft.unwrap().mapping.fields[mass].0.scale, Some(3));
 }
 
 #[test]

@@ -5,6 +5,7 @@
 mod decisions;
 mod drafts;
 mod report;
+mod stated_units;
 mod units;
 #[path = "../../../tabular/tests/reading/writing.rs"]
 mod writing;

@@ -1,4 +1,4 @@
-//! Tests that an amount is read in the unit that its headings state, or is refused.
+//! Tests that an amount without a stated unit is read in the unit of its headings, or is refused.
 
 use std::sync::LazyLock;
 
@@ -18,6 +18,7 @@ const QUESTION: &str = "set `scale` in";
 
 static MAPPING: LazyLock<Value> = LazyLock::new(|| {
     let mut mapping = json!(seizures());
+    mapping["stated_units"] = false.into();
     mapping["fields"]["reference"] = "Sumario".into();
     mapping["fields"]["hs_edition"] = json!({ "value": "2022" });
     mapping["fields"]["lines/0/hs"] = json!({ "value": "100590" });

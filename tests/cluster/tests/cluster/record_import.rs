@@ -99,6 +99,8 @@ async fn tables_are_filed_once_and_never_misread() {
 
     let (status, report) = import(&network, KOREAN, &["--mapping", KOREAN_MAPPING]);
     assert_eq!((status, counts(&report)), (Some(0), [2, 0, 2, 0]), "{report}");
+    let reading = "Net Mass: 108.0 is read as 108.0 kg; the largest is 108.0 kg";
+    assert_eq!(report["amounts"][0]["detail"], reading, "{report}");
     let record = filed(&network, "10000001").await.remove(0).1;
     let value = json!({"amount": "372254.40", "currency": "KRW"});
     let line =

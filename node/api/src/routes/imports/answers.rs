@@ -13,7 +13,11 @@ use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 use serde_json::value::{RawValue, to_raw_value};
 use utoipa::ToSchema;
 
-use super::{draft::ImportDraftAnswer, entries::ImportPartyAnswer};
+use super::{
+    amounts::{ImportAmountAnswer, ImportUnitQuestionAnswer},
+    draft::ImportDraftAnswer,
+    entries::ImportPartyAnswer,
+};
 use crate::{
     error::{ApiError, RemedyAnswer},
     http::limits::MAX_PREVIEW_BYTES,
@@ -66,6 +70,13 @@ pub(crate) struct ImportPreviewAnswer {
     /// Notices about how the file was interpreted, which the user should check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) notices: Vec<ImportNoticeAnswer>,
+    /// For records and declarations: the way in which each column of masses, quantities or money
+    /// was read. Show it with every import, because a file may have another unit than its mapping.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) amounts: Vec<ImportAmountAnswer>,
+    /// The question about the unit of each such column, even if the mapping has the answer.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) unit_questions: Vec<ImportUnitQuestionAnswer>,
     /// Present if the columns do not fit, or the file needs a decision. There are no rows then:
     /// change the mapping and try again.
     pub(super) problem: Option<ImportProblemAnswer>,
@@ -112,7 +123,7 @@ pub(crate) struct ImportColumnAnswer {
 #[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportNoticeAnswer {
     /// Kind of notice, such as `guessed-encoding`, `spelling`, `skipped-rows`, `equal-rows`,
-    /// `other-sheets` or `notes`.
+    /// `other-sheets`, `notes` or `unstated-units`.
     code: String,
     /// Human-readable description of the notice.
     detail: String,
@@ -357,6 +368,8 @@ impl ImportPreviewAnswer {
             unread: Vec::new(),
             unknown: Vec::new(),
             notices: Vec::new(),
+            amounts: Vec::new(),
+            unit_questions: Vec::new(),
             problem: None,
             missing: Vec::new(),
             rows: Vec::new(),

@@ -10,14 +10,18 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
-use super::answers::{ImportColumnAnswer, ImportProblemAnswer};
+use super::{
+    amounts::ImportUnitQuestionAnswer,
+    answers::{ImportColumnAnswer, ImportProblemAnswer},
+};
 
 /// A mapping for the user to complete and confirm.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub(crate) struct ImportDraftAnswer {
     /// The request's mapping, extended with the proposed sources and the known translations. It
     /// contains `draft: true`, so a preview that uses it returns no rows. The client removes that
-    /// key after the user has confirmed the mapping.
+    /// key after the user has confirmed the mapping. For records with amounts, the mapping also
+    /// contains `stated_units: true`.
     #[schema(value_type = Object)]
     mapping: Value,
     /// The columns of the file. Each `heading` is the name that a mapping uses, such as `#7` for a
@@ -27,6 +31,10 @@ pub(crate) struct ImportDraftAnswer {
     fields: Vec<ImportDraftFieldAnswer>,
     /// The open decisions, beginning with those about the whole file. Each has a `remedy`.
     questions: Vec<ImportProblemAnswer>,
+    /// The question about the unit of each column of masses, quantities or money in `mapping`. The
+    /// open ones are in `questions` too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    unit_questions: Vec<ImportUnitQuestionAnswer>,
 }
 
 /// A field of a draft.
@@ -89,7 +97,7 @@ impl ImportDraftAnswer {
         kind: Kind,
         mapping: &Mapping,
     ) -> Option<ImportDraftAnswer> {
-        let Draft { mapping, columns, fields, questions, .. } =
+        let Draft { mapping, columns, fields, questions, unit_questions, .. } =
             Draft::new(Cursor::new(file), kind, mapping).ok()?;
         let describe_field = |draft_field: DraftField| ImportDraftFieldAnswer {
             name: draft_field.name,
@@ -115,6 +123,7 @@ impl ImportDraftAnswer {
                 .collect(),
             fields: fields.into_iter().map(describe_field).collect(),
             questions: questions.into_iter().map(Into::into).collect(),
+            unit_questions: unit_questions.into_iter().map(Into::into).collect(),
         })
     }
 }

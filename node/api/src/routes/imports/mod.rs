@@ -1,5 +1,6 @@
 //! Previews of imports: the node reads an uploaded table as the CLI would, and changes nothing.
 
+mod amounts;
 mod answers;
 mod authorizations;
 mod declarations;

@@ -84,6 +84,8 @@ impl Survey {
         answer.unread = summary.unread;
         answer.total_rows = summary.rows;
         answer.notices = summary.notices.into_iter().map(Into::into).collect();
+        answer.amounts = summary.amounts.into_iter().map(Into::into).collect();
+        answer.unit_questions = summary.unit_questions.into_iter().map(Into::into).collect();
         answer
     }
 

@@ -206,9 +206,13 @@ impl Plan {
         let binding = self.mapping.bind(head, field, |name| class(&SHAPE, KEY_FIELD, name))?;
         match binding.fields.iter().position(|it| it.name == KEY_FIELD && !it.columns().is_empty())
         {
-            Some(key) if self.missing.is_empty() => {
-                Ok(Layout::for_declarations(&SHAPE, binding, key, self.ambiguous_fields.clone()))
-            }
+            Some(key) if self.missing.is_empty() => Ok(Layout::for_declarations(
+                &SHAPE,
+                head,
+                binding,
+                key,
+                self.ambiguous_fields.clone(),
+            )),
             _ => {
                 let missing = if self.missing.is_empty() {
                     KEY_FIELD.into()

@@ -37,12 +37,12 @@ fn singular(word: &str) -> &str {
     word.trim_end_matches(['s', 'S'])
 }
 
-/// Whether a word is the name of a known unit, as in `Peso tonelada` and `Number of pairs`.
-fn is_unit_name(word: &str) -> bool {
+/// Returns the known unit that a word names, as in `Peso tonelada` and `Number of pairs`.
+pub(super) fn unit_named(word: &str) -> Option<&'static str> {
     let labelled = || Labels::named("units")?.code(word);
     let code = code_for_symbol(&format!("{}s", singular(word))).or_else(labelled);
     // The word `items` usually means the goods, as in `Weight of items`.
-    word.len() > 2 && code.is_some_and(|it| it != "NAR")
+    code.filter(|it| word.len() > 2 && *it != "NAR")
 }
 
 /// Whether a word belongs to a known heading, or marks a sum. An adjective may be a plural, as in
@@ -129,7 +129,7 @@ pub(super) fn doubtful_words<'a>(words: &[&'a str], amount: Amount) -> Vec<&'a s
         word.contains("000")
             || word.contains("100")
             || is_stating_symbol(words, *index, amount)
-            || is_unit_name(word)
+            || unit_named(word).is_some()
             || is_scaled_currency(word)
             || has_place && word.contains(char::is_alphabetic) && !is_known(word)
     };

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, path::Path, time::Duration};
 use precinto_client::types::{BatchMode, ComparedFiling, Filing};
 use precinto_import::{
     Notice, Place, RowError,
-    records::{Record, Summary},
+    records::{AmountColumn, Record, Summary},
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -25,6 +25,8 @@ pub(super) struct Report {
     /// Headings of the columns that the mapping does not use.
     unread: Vec<String>,
     notices: Vec<Notice>,
+    /// The way in which each column of masses, quantities or money was read.
+    amounts: Vec<AmountColumn>,
     /// Records that passed the check.
     pub valid: usize,
     pub invalid: usize,
@@ -167,6 +169,7 @@ impl Report {
         self.unread = summary.unread;
         self.invalid = self.invalid_places.len();
         self.notices = summary.notices;
+        self.amounts = summary.amounts;
         std::mem::take(&mut self.invalid_places)
     }
 
@@ -185,6 +188,7 @@ impl Report {
         let Report { file, rows, valid, invalid, filed, corrected, unchanged, seconds, .. } =
             &*self;
         output::line(format_args!("{file}: read as {}", self.format));
+        self.amounts.iter().for_each(|it| output::line(format_args!("{file}: {}", it.detail)));
         reading::print_notices(file, &self.notices);
         if !self.unread.is_empty() {
             output::notice(format_args!("{file}: not read: {}", self.unread.join(", ")));
