@@ -230,10 +230,10 @@ def times(file: Path) -> tuple[int, int]:
 
 
 def describe(report: dict[str, Any]) -> list[str]:
-    """Returns the errors and notices in a report of `record import` or `record file`."""
+    """Returns the errors, notices and amounts in a report of `record import` or `record file`."""
     if "errors" in report:
         lines = [f"line {it['line']}: {it['field']} {it['reason']} {it['hint']}" for it in report["errors"]]
-        return lines + [it["detail"] for it in report["notices"]]
+        return lines + [it["detail"] for it in (*report["notices"], *report.get("amounts", []))]
     return [
         f"line {it['line']}: {cause.get('detail') or cause['pointer']} [{cause['code']}] {cause['hint']}"
         for it in report.get("refused", [])

@@ -285,7 +285,7 @@ def test_the_command_names_its_flags_where_the_node_names_options(
             "code": "unknown-code",
         },
     ]
-    rows = [{"lines": [2], "errors": errors}]
+    rows = [{"lines": [2], "errors": errors}, {"lines": [3], "errors": [{**errors[1], "line": 3}]}]
     preview = {
         "format": "CSV",
         "heading_line": 1,
@@ -303,7 +303,7 @@ def test_the_command_names_its_flags_where_the_node_names_options(
     assert capsys.readouterr().err.splitlines() == [
         'row 2, at: "460" is old; state the format: '
         "--date-format excel or --date-format '%d %m' [serial-date]",
-        "row 2, result: Z9 is odd [unknown-code]",
+        "row 2, result: Z9 is odd [unknown-code] [2 rows in all]",
     ]
 
 

@@ -186,6 +186,8 @@ def test_a_national_table_is_read_through_a_mapping(
     assert (status, 'row 3, Peso: "1.250,50"' in problems) == (1, True)
     status, shown, notices = run(*options, "--dry-run")
     assert "is read with a decimal comma" in notices
+    assert "Peso: 24.000 is read as 24,000 kg; the largest is 24,000 kg" in notices
+    assert "stated_units = true" in notices
     assert (status, '"controlled": "2026-03-14T09:30:00-03:00"' in shown) == (0, True)
     assert shown.endswith("2 rows, 0 invalid; nothing was filed\n")
     assert run(*options)[:2] == (0, f"{table}: 1 filed, 0 unchanged, 0 refused\n")

@@ -16,7 +16,7 @@ from precinto import BatchMode, Client, PrecintoError, Records
 from precinto.decode import _is_unknown
 from precinto.errors import Remedy
 from precinto.records.options import READING, TYPES
-from precinto.records.preview import MAX_FILE_BYTES, Preview, place, upload
+from precinto.records.preview import MAX_FILE_BYTES, Preview, RowProblem, place, upload
 from precinto.records.progress import show_problems, shown
 from precinto.records.tables import TableError, is_parquet, read_table
 from precinto.records.types import Comparison, Filing, Outcome
@@ -70,7 +70,11 @@ def run_import(client: Client, asked: Namespace) -> int:
                 f"{args.file}: {reason}. Mappings, reading options and formats other than CSV and Parquet"
                 " then need `precinto record import`."
             ) from None
-        print(f"{args.file}: {reason}; reading it locally, with exact names and values", file=sys.stderr)
+        print(
+            f"{args.file}: {reason}; reading it locally, with exact names and values. Masses are read as"
+            " kilograms, and other amounts in the unit or currency of their row",
+            file=sys.stderr,
+        )
         validation = _check_locally(records, args.file)
     if args.dry_run:
         for record in validation.valid_records[:SHOWN_RECORDS]:
@@ -201,6 +205,23 @@ def _advice(text: str, remedy: Remedy | None) -> str:
     return f"{text}: {remedy.flags()}" if remedy else text
 
 
+def _counted(errors: Sequence[RowProblem]) -> list[str]:
+    """Returns a line for each error. An unknown code or an open unit has one line, with its count."""
+    groups: dict[object, list[RowProblem]] = {}
+    for index, it in enumerate(errors):
+        key: object = index
+        if it.code in ("unknown-code", "unknown-value", "no-translation"):
+            key = (it.field, it.reason, it.value)
+        elif it.code in ("unknown-unit", "other-unit"):
+            key = (it.field, it.reason)
+        groups.setdefault(key, []).append(it)
+    return [
+        str(replace(first, hint=_advice(first.hint, first.remedy)))
+        + (f" [{len(others) + 1} rows in all]" if others else "")
+        for first, *others in groups.values()
+    ]
+
+
 def _check_at_node(records: Records[Any], args: Namespace, mapping: dict[str, Any]) -> _ValidationResult:
     preview = _preview(records, args.file, mapping)
     if problem := preview.problem:
@@ -217,9 +238,9 @@ def _check_at_node(records: Records[Any], args: Namespace, mapping: dict[str, An
         print(f"{args.file}: {_advice(notice.detail, notice.remedy)}", file=sys.stderr)
     if preview.unread:
         print(f"{args.file}: columns that are not read: {', '.join(preview.unread)}", file=sys.stderr)
-    show_problems(
-        [str(replace(it, hint=_advice(it.hint, it.remedy))) for row in preview.rows for it in row.errors]
-    )
+    show_problems(_counted([it for row in preview.rows for it in row.errors]))
+    for amounts in preview.amounts:
+        print(f"{args.file}: {amounts.detail}", file=sys.stderr)
     valid_records = [
         _Record(place(it.lines[0], it.position), it.document, comparison=it.comparison)
         for it in preview.rows

@@ -84,6 +84,15 @@ class Notice:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class AmountColumn:
+    """The way in which the node read a column of masses, quantities or money."""
+
+    column: str
+    detail: str
+    """A sentence such as `Weight: 412 is read as 412 kg; the largest is 9,800 kg`."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class PreviewField:
     """A field of the record type, and the heading of the column that fills it."""
 
@@ -120,6 +129,8 @@ class Preview:
     rows: tuple[PreviewRow, ...]
     total_rows: int
     notices: tuple[Notice, ...] = ()
+    amounts: tuple[AmountColumn, ...] = ()
+    """Show these to the user, because a file may have other units than its mapping states."""
 
 
 def request_preview(transport: Transport, kind: str, content: bytes, **fields: object) -> Preview:
