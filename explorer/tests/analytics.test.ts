@@ -372,6 +372,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await see(analyst, "1,002 declarations were scored. 1 is not valid.");
     await see(analyst, "No importer is known.");
     await see(analyst, "Columns that are not read: Lane.");
+    await see(analyst, "Net weight: 100 is read as 100 kg; the largest is 1,103 kg.");
     await see(analyst, "Times without a zone are read in America/Montevideo.");
     await see(analyst.getByRole("row", { name: /^4 D2 .*Net weight/ }), "heavy");
     await see(analyst, "These scores are not a fair test");

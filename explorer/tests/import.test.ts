@@ -194,7 +194,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
       "lines/origin" = "País"`);
     await see(inspector, "Mapping loaded");
     await fieldOf(inspector, "Kilos (aprox)").selectOption("lines/0/net_mass");
-    await inspector.getByLabel("Numbers of “Kilos (aprox)”").selectOption("Keep as written");
+    await inspector.getByLabel("Numbers of “Kilos (aprox)”").selectOption("24.000 kg");
     await press(inspector, "Convert values: End of the control");
     await inspector.getByLabel("Column to join as part 2").selectOption("Hora");
     await press(inspector, "Apply");
@@ -206,6 +206,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
       "4 Mar 2026, 09:30 UTC-05:00",
       "0901.11 · Colombia · 24,000 kg",
       "1801.00 · Ecuador · 310.5 kg",
+      "Kilos (aprox): 24.000 is read as 24,000 kg; the largest is 24,000 kg.",
     ])
       await see(inspector, text);
     for (const text of ["Dictamen", "En trámite", "has no translation"]) await see(rowOf(inspector, 4), text);
@@ -268,6 +269,41 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
       "2026-05-04T00:00:00-05:00 ES mdma 350 NAR",
       ...Array(2).fill("2026-05-04T00:00:00-05:00 PY cannabis-herb 12.4 KGM"),
     ]);
+  });
+
+  await step("a new mapping states its units, and a preview shows an error of many rows once", async () => {
+    const headings = "reference,kind,controlled,direction,transport_mode,hs_edition,selection/reason,controls/0,result";
+    const row = (at: number, result: string): string =>
+      `${id}-T${at},control,2026-06-02T10:30:00Z,import,1,2022,officer,40,${result},goods,100630,${412 * at}`;
+    const rows = [row(1, "A1"), row(2, "Z9"), row(3, "Z9")];
+    const table = ["Weights in tonnes", "", `${headings},author/method,lines/0/hs,Net weight`, ...rows];
+    await press(inspector, "Import another file");
+    await choose(inspector, "tonnes.csv", Buffer.from(table.join("\n")));
+    await see(inspector, "The file says: Weights in tonnes");
+    const unit = inspector.getByLabel("Numbers of “Net weight”");
+    assert.equal(await unit.inputValue(), "");
+    await unit.selectOption("Another unit, such as pounds");
+    await inspect(inspector, "import-units");
+    await press(inspector, /how the preview$/);
+    await see(inspector, "No row can be imported.");
+    await see(inspector, "3 rows have this error, from line 4.");
+    await press(inspector, "Back");
+    await press(inspector, "Save the mapping at the node");
+    await inspector.getByLabel("Name of the mapping").fill(`Tonnes ${id}`);
+    await press(inspector, "Save");
+    await see(inspector, "First say what the numbers mean");
+    await press(inspector.getByRole("dialog"), "Cancel");
+    await unit.selectOption("412 tonnes");
+    assert.match(await saved(inspector, "Download this mapping"), /^stated_units = true$[^]*^scale = 3$/m);
+    await press(inspector, /how the preview$/);
+    await see(inspector, "Net weight: 412 is read as 412,000 kg; the largest is 1,236,000 kg.");
+    await see(inspector, "2 rows have this error, from line 5.");
+    await see(rowOf(inspector, 6), "See the errors above the table.");
+    await inspect(inspector, "import-amounts");
+    await inspector.getByLabel("Skip the 2 rows").check();
+    await press(inspector, "Import 1 row");
+    await see(inspector, "1 row was imported.");
+    await see(inspector, "412 is read as 412,000 kg");
   });
 
   await step(

@@ -13,7 +13,16 @@ import { ProposedBadge } from "./Choice";
 import { Conversion } from "./Conversion";
 import { useFieldWords } from "./fields";
 import css from "./import.module.css";
-import { columnsOf, hasSteps, type Mapping, type Rule, ruleOf, withColumns, withRule } from "./mapping";
+import {
+  columnsOf,
+  hasSteps,
+  type Mapping,
+  type Rule,
+  ruleOf,
+  withColumns,
+  withRule,
+  withStatedUnits,
+} from "./mapping";
 import { OtherFields } from "./OtherFields";
 import type { MappedKind, RowError } from "./reading";
 import { type MappingState, type FileColumn, fileColumns, isNamed, type Source, sourcesOf } from "./sources";
@@ -177,7 +186,12 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
   const collapsedColumns = columns.filter((it) => !reviewColumns.includes(it));
   return (
     <Stack>
-      <Units {...sharedProps} problems={[...(state.draft?.questions ?? []), ...errors]} />
+      <Units
+        {...{ sources, words }}
+        questions={(state.draft ?? preview).unit_questions}
+        problems={[...(state.draft?.questions ?? []), ...errors]}
+        onChange={(field, rule) => onChange(withStatedUnits(kind, withRule(mapping, field, rule)))}
+      />
       <OtherFields {...sharedProps} columns={columns} conversionButton={conversionButton} />
       <Translations {...sharedProps} />
       {reviewColumns.length > 0 && (

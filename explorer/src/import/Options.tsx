@@ -7,7 +7,7 @@ import { Button } from "../ui/fields";
 import { download } from "../ui/files";
 import { Actions, Stack } from "../ui/layout";
 import css from "./import.module.css";
-import { EntryError, fromToml, type Mapping, toToml } from "./mapping";
+import { EntryError, fromToml, type Mapping, toToml, withStatedUnits } from "./mapping";
 import { OptionField } from "./OptionField";
 import { Problem } from "./parts";
 import type { MappedKind, RowError } from "./reading";
@@ -58,10 +58,18 @@ export function Options(props: Props & { kind: MappedKind; errors: RowError[]; c
   );
 }
 
-export function MappingFile({ name, mapping, onChange }: Props & { name: string }): ReactElement {
+/** The buttons that load, download and reset a mapping. `blank` is the mapping with which a file starts. */
+export function MappingFile({
+  kind,
+  mapping,
+  blank = {},
+  onChange,
+}: Props & { kind: MappedKind; blank?: Mapping }): ReactElement {
   const t = useText("import");
   const input = useRef<HTMLInputElement>(null);
-  const save = useMutation({ mutationFn: async () => download(name, await toToml(mapping), "application/toml") });
+  const save = useMutation({
+    mutationFn: async () => download(`${kind}.toml`, await toToml(withStatedUnits(kind, mapping)), "application/toml"),
+  });
   const load = useMutation({
     mutationFn: fromToml,
     onSuccess(loaded) {
@@ -78,7 +86,7 @@ export function MappingFile({ name, mapping, onChange }: Props & { name: string 
         <Button kind="link" onClick={() => save.mutate()}>
           {t("saveMapping")}
         </Button>
-        <Button kind="link" onClick={() => onChange({})}>
+        <Button kind="link" onClick={() => onChange(blank)}>
           {t("resetMapping")}
         </Button>
         <input

@@ -20,8 +20,10 @@ import { columnsOf, fieldKey, type Mapping, ruleOf } from "./mapping";
 import { MissingAuthorizations } from "./Missing";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { type Answers, Questions, questionsOf, problemOfRow } from "./Questions";
-import { countRows, isBad, type FilePreview, type PreviewRow, type RowKind } from "./reading";
+import { countRows, isBad, type FilePreview, type PreviewRow, type RowError, type RowKind } from "./reading";
+import { ownErrors, RepeatedErrors, repeatedErrors } from "./RepeatedErrors";
 import { CHANGE_CODES, StatusPreview, statusTone } from "./Statuses";
+import { Amounts } from "./Units";
 import { repeatsEarlierVersion, isPending, planTasks } from "./writing";
 
 interface Props {
@@ -161,6 +163,7 @@ export function Preview({
       </Verdict>
       {skippedCounts.length > 0 && <p>{t("summarySkipped", { list: formatCounts(skippedCounts) })}</p>}
       {children}
+      <Amounts amounts={reading.amounts} />
       {statusReason && <StatusPreview rows={rows} reason={statusReason} />}
       {reading.absence && (
         <MissingAuthorizations
@@ -256,6 +259,7 @@ export function PreviewRows(props: { rows: PreviewRow[]; bad: PreviewRow[]; colu
   const commonText = useText("common");
   const [onlyBad, setOnlyBad] = useState(false);
   const [onlyChanged, setOnlyChanged] = useState(false);
+  const repeated = useMemo(() => repeatedErrors(props.rows), [props.rows]);
   const changed = props.rows.filter(
     (it) => ["amend", "correction", "earlier", "withdrawn", "conflict"].includes(changeKindOf(it)) || it.status_change,
   );
@@ -275,6 +279,7 @@ export function PreviewRows(props: { rows: PreviewRow[]; bad: PreviewRow[]; colu
     );
   return (
     <>
+      <RepeatedErrors repeated={repeated} />
       {props.bad.length > 0 && (
         <Actions>
           <Check label={t("onlyBad")} checked={onlyBad} onChange={setOnlyBad} />
@@ -287,22 +292,24 @@ export function PreviewRows(props: { rows: PreviewRow[]; bad: PreviewRow[]; colu
         label={t("step.preview")}
         rows={onlyBad || onlyChanged ? filtered : props.rows}
         columns={[{ title: commonText("status"), cell: status }, ...props.columns]}
-        span={{ from: 2, cell: (row) => isBad(row) && <RowErrors row={row} /> }}
+        span={{ from: 2, cell: (row) => isBad(row) && <RowErrors row={row} errors={ownErrors(row, repeated)} /> }}
       />
     </>
   );
 }
 
 /**
- * The errors of a row. If the row was parsed but contradicts the ledger, the operator's name and number are shown too.
+ * The `errors` of a row that are not listed above the table. If the row was parsed but contradicts the ledger, the
+ * operator's name and number are shown too.
  */
-function RowErrors({ row }: { row: PreviewRow }): ReactElement {
-  const t = useText("importStatuses");
+function RowErrors({ row, errors }: { row: PreviewRow; errors: RowError[] }): ReactElement {
+  const t = useText("importStatuses", "import");
   const { name, number } = row.understood ?? {};
   return (
     <>
       {name} {number && <code>{number}</code>}
-      <Errors {...row} />
+      {errors.length > 0 && <Errors lines={row.lines} errors={errors} />}
+      {errors.length < row.errors.length && <small>{t("repeated.above")}</small>}
       {row.status_change && <strong>{t("suspendsAnyway")}</strong>}
     </>
   );

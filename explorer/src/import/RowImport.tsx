@@ -15,7 +15,7 @@ import { EarlierChoices, useFileChoices } from "./choices";
 import { Columns } from "./Columns";
 import { useDrafting } from "./drafting";
 import { useFieldWords } from "./fields";
-import { browserZone, type Mapping } from "./mapping";
+import { browserZone, type Mapping, withStatedUnits } from "./mapping";
 import { OptionField } from "./OptionField";
 import { MappingFile, Options } from "./Options";
 import { FileField, FileFormatSummary, Problem, type Step, Steps } from "./parts";
@@ -69,7 +69,6 @@ const REQUEST_OPTIONS: string[] = [
   "reinstate",
   "keep_suspended",
 ];
-const INITIAL = { mapping: {} as Mapping };
 
 /** Splits the user's answers into request options and mapping options. */
 function splitAnswers(answers: Answers): { switches: Switches; options: Mapping } {
@@ -98,7 +97,8 @@ function ColumnProblem({ kind, reading }: { kind: RowKind; reading: FilePreview 
 export default function RowImport({ kind, listPath }: { kind: RowKind; listPath: string }): ReactElement {
   const t = useText("import", "common");
   const statusText = useText("importStatuses");
-  const choices = useFileChoices(`import:${kind}`, INITIAL);
+  const blank = withStatedUnits(kind, {});
+  const choices = useFileChoices(`import:${kind}`, { mapping: blank });
   const { earlier } = choices;
   const { mapping } = choices.value;
   // `statuses` is the reason class for status changes, or undefined if the rows must not change any status. It is not
@@ -278,8 +278,13 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
                   </Columns>
                 )}
                 {fileSummary}
-                <SavedMappings kind={kind} mapping={shown} onChange={changeMapping} />
-                <MappingFile name={`${kind}.toml`} mapping={shown} onChange={changeMapping} />
+                <SavedMappings
+                  kind={kind}
+                  mapping={shown}
+                  unitQuestions={draft?.unit_questions}
+                  onChange={changeMapping}
+                />
+                <MappingFile kind={kind} blank={blank} mapping={shown} onChange={changeMapping} />
                 {kind === "authorizations" && (
                   <Section title={statusText("title")}>
                     <StatusOption kind="apply" value={statuses} onChange={setStatuses} isReasonMissing={lacksReason} />

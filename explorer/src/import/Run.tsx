@@ -9,6 +9,7 @@ import { Status, Verdict } from "../ui/marks";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { countRows, type FilePreview, type RowKind } from "./reading";
 import { StatusResult } from "./Statuses";
+import { Amounts } from "./Units";
 import { reconcile, isPending, planTasks, type Task, writeTasks } from "./writing";
 
 interface Props {
@@ -113,6 +114,7 @@ export function Run({ kind, reading, restore, readAgain, listPath, onRestart }: 
       </Verdict>
       <StatusResult tasks={tasks} />
       {unsavedNameCount > 0 && <Note tone="suspended">{t("nameless", { count: unsavedNameCount })}</Note>}
+      <Amounts amounts={reading.amounts} />
       <Notices notices={reading.notices?.filter((it) => ["skipped-rows", "equal-rows", "notes"].includes(it.code))} />
       <Actions>
         <LinkButton kind="primary" href={listPath}>

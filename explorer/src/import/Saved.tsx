@@ -11,9 +11,10 @@ import { Button, Input, Select } from "../ui/fields";
 import { FormDialog } from "../ui/forms";
 import { Actions, Row } from "../ui/layout";
 import { useFieldWords } from "./fields";
-import { validateMapping, withoutFileOptions, type Mapping } from "./mapping";
+import { validateMapping, withoutFileOptions, type Mapping, withStatedUnits } from "./mapping";
 import { Problem } from "./parts";
-import type { MappedKind } from "./reading";
+import type { MappedKind, UnitQuestion } from "./reading";
+import { hasOpenUnits } from "./Units";
 
 type SavedMapping = Schemas["SavedMapping"];
 
@@ -39,10 +40,12 @@ export function Template({ kind }: { kind: MappedKind }): ReactElement {
 interface Props {
   kind: MappedKind;
   mapping: Mapping;
+  /** The questions that the mapping must answer before it is saved. */
+  unitQuestions?: UnitQuestion[];
   onChange: (mapping: Mapping) => void;
 }
 
-export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement {
+export function SavedMappings({ kind, mapping, unitQuestions, onChange }: Props): ReactElement {
   const t = useText("mappings");
   const format = useFormat();
   const { locale } = useLanguage();
@@ -102,7 +105,8 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   const nameConflict = conflict?.name === name.trim() ? conflict : undefined;
   async function save(): Promise<void> {
     if (mapping.draft) throw new Error(t("unconfirmed"));
-    const body = { name: name.trim(), mapping: withoutFileOptions(mapping) as never };
+    if (hasOpenUnits(mapping, unitQuestions)) throw new Error(t("openUnits"));
+    const body = { name: name.trim(), mapping: withStatedUnits(kind, withoutFileOptions(mapping)) as never };
     const post = (follows?: number) =>
       send(body.name, ok(api.POST("/v1/mappings/{kind}", { params, body: { ...body, follows } })));
     // `follows` is the version to replace. If that mapping was deleted meanwhile, save again as a new mapping.

@@ -27,6 +27,8 @@ export interface Rule {
 export interface Mapping {
   /** Whether the mapping has suggestions that no user has confirmed. An import refuses such a mapping. */
   draft?: boolean;
+  /** Whether `scale` states the unit of each column of amounts. The node refuses such a column if it has no scale. */
+  stated_units?: boolean;
   encoding?: string;
   separator?: string;
   sheet?: string;
@@ -125,6 +127,10 @@ export const withoutFileOptions = (mapping: Mapping): Mapping => ({
   typed_numbers: undefined,
 });
 
+/** Marks a mapping as one that states its units. A list of authorizations has no amounts, and needs no mark. */
+export const withStatedUnits = (kind: string, mapping: Mapping): Mapping =>
+  kind === "authorizations" ? mapping : { ...mapping, stated_units: true };
+
 export const browserZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /**
@@ -161,6 +167,7 @@ const MAPPING_VALIDATORS: Record<keyof Mapping, Validator> = {
   typed_numbers: (it) => it === "keep" || it === "thousands",
   harmless: isTexts,
   draft: (it) => typeof it === "boolean",
+  stated_units: (it) => typeof it === "boolean",
   fields: isObject,
 };
 

@@ -9,7 +9,7 @@ import { FileDrop } from "../ui/FileDrop";
 import type { Cell } from "../ui/files";
 import { Actions, Facts } from "../ui/layout";
 import { type Column, type Span, Table } from "../ui/tables";
-import { useExplainedError, useOptionLabel } from "./causes";
+import { COLUMN_STEP_OPTIONS, useExplainedError, useOptionLabel } from "./causes";
 import css from "./import.module.css";
 import { MAX_FILE_MIB, type FilePreview, type PreviewRow, type RowError, type Upload } from "./reading";
 
@@ -129,7 +129,10 @@ export function Notices({ notices = [] }: Pick<FilePreview, "notices">): ReactEl
       {notices.map(({ code, detail, cause, value, line, remedy }) => (
         <Note key={detail} tone="suspended">
           <p>
-            {t.code("notice", code)} {remedy && t("setOption", { option: labelOf(remedy.option) })}
+            {t.code("notice", code)}{" "}
+            {remedy &&
+              !COLUMN_STEP_OPTIONS.includes(remedy.option) &&
+              t("setOption", { option: labelOf(remedy.option) })}
           </p>
           {cause && t.has(`spelling.${cause}`) ? (
             <small>{t(`spelling.${cause}` as Key<"import">, { value: value ?? "", line: String(line) })}</small>

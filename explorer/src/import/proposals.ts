@@ -30,6 +30,8 @@ export function withProposals(
   let shown = userMapping;
   function propose(field: string, rule: Rule): void {
     shown = { ...withRule(shown, field, rule), draft: true };
+    // An older mapping keeps working, until the draft adds a column of amounts to it.
+    if (draft?.unit_questions?.some((it) => it.field === field)) shown.stated_units = true;
   }
   for (const { name, state } of draft.fields) {
     const userRule = ruleOf(userMapping, name);

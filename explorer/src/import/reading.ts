@@ -17,6 +17,7 @@ export type RowError = Schemas["ImportErrorAnswer"] & {
 };
 export type Remedy = Schemas["RemedyAnswer"];
 export type Draft = Schemas["ImportDraftAnswer"];
+export type UnitQuestion = Schemas["ImportUnitQuestionAnswer"];
 export type DraftField = Schemas["ImportDraftFieldAnswer"];
 
 /** The kinds of import that use a mapping and write their rows to the ledger. */

@@ -9,6 +9,7 @@ import { FileFormatSummary, Notices, Problem } from "../../import/parts";
 import { isQuestion, Questions, questionsOf } from "../../import/Questions";
 import type { FilePreview, Upload } from "../../import/reading";
 import { SavedMappings } from "../../import/Saved";
+import { Amounts } from "../../import/Units";
 import { useFormat, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Input, Select } from "../../ui/fields";
@@ -55,7 +56,15 @@ export function DeclarationMapping({
   const importText = useText("import");
   const format = useFormat();
   const words = useDeclarationWords();
-  const { problem, missing = [], unread = [], notices, fields = [] } = lastPreview?.reading ?? {};
+  const {
+    problem,
+    missing = [],
+    unread = [],
+    notices,
+    amounts,
+    unit_questions,
+    fields = [],
+  } = lastPreview?.reading ?? {};
   // The node parses the file again only when the user starts scoring. Until then, the page hides the problems that the
   // user has already fixed.
   const isStale = lastPreview && !wasParsedWith(lastPreview, { mapping, defaults });
@@ -120,13 +129,14 @@ export function DeclarationMapping({
       {unusedColumns.length > 0 && (
         <Note tone="suspended">{importText("unread", { list: format.list(unusedColumns) })}</Note>
       )}
+      {!isStale && <Amounts amounts={amounts} />}
       <Notices notices={notices} />
       {mapping.zone && <small>{t("zoneIs", { zone: mapping.zone })}</small>}
       <details open={!lastPreview || hasBadColumns}>
         <summary>{t("readingOptions")}</summary>
         <Options {...props} errors={isStale ? [] : errorsOf(lastPreview?.reading)}>
-          <SavedMappings {...props} onChange={onLoad} />
-          <MappingFile name="declarations.toml" mapping={mapping} onChange={onLoad} />
+          <SavedMappings {...props} unitQuestions={unit_questions} onChange={onLoad} />
+          <MappingFile {...props} onChange={onLoad} />
         </Options>
       </details>
       {isStale && <small>{t("readAgain")}</small>}
