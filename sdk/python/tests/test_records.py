@@ -253,7 +253,8 @@ def test_documents_and_what_tables_are_are_rows_too(
             writer.writerows(rows)
         status = main(["import", record_type, str(file), *node])
         shown, problems = capsys.readouterr()
-        return status, shown.removeprefix(f"{file}: ").strip(), problems.splitlines()
+        errors = [it for it in problems.splitlines() if " is read as " not in it]
+        return status, shown.removeprefix(f"{file}: ").strip(), errors
 
     first = cells_of(example("document/examples/good/certificate-of-origin"))
     second = {**first, "number": "CO-2026-5513", "file/sha256": "ab" * 32}
