@@ -10,7 +10,7 @@ use clap::FromArgMatches;
 use precinto_server::{decoding, node};
 use tokio::runtime;
 
-use crate::{Cli, exit, help, job};
+use crate::{Cli, exit, help, job, output};
 
 /// Number of tokio worker threads. Few are needed, because a node does its heavy work on dedicated
 /// threads.
@@ -25,9 +25,16 @@ pub fn run(version: &'static str) -> ExitCode {
         // This process is a decoder child. The call runs one job and never returns.
         decoding::serve();
     }
-    let matches = help::command().version(version).get_matches();
-    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    drop(matches);
+    let matches = help::command().version(version).try_get_matches();
+    let cli = match matches.and_then(|it| Cli::from_arg_matches(&it)) {
+        Ok(cli) => cli,
+        // A usage error repeats the argument, which may have control characters.
+        Err(error) if error.use_stderr() => {
+            output::notice(format_args!("{}", error.to_string().trim_end()));
+            return ExitCode::from(exit::Exit::Usage as u8);
+        }
+        Err(help) => help.exit(),
+    };
     let json = cli.json();
     if let Err(error) = job::init_if_job() {
         return exit::report(&error, json);
