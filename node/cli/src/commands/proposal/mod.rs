@@ -143,6 +143,13 @@ struct WithCautions<'a, T> {
     cautions: &'a [ProposalWarning],
 }
 
+impl<T: Serialize> WithCautions<'_, T> {
+    /// Prints the JSON. The cautions replace those in the node's response.
+    fn print(&self) {
+        output::json(&serde_json::to_value(self).expect("a proposal is always serializable"));
+    }
+}
+
 fn print(
     response: &Received<ProposalAnswer>,
     cautions: &[ProposalWarning],
@@ -151,7 +158,7 @@ fn print(
 ) {
     let subject = &response.part("proposal", |it| it.proposal.clone());
     if json {
-        output::json(&WithCautions { subject, cautions })
+        WithCautions { subject, cautions }.print()
     } else {
         show::proposal(subject, cautions, channel)
     }

@@ -29,7 +29,7 @@ use super::{
 use crate::{
     commands::root::explain_error,
     exit::Failure,
-    output::{self, received::Receive},
+    output::received::Receive,
 };
 
 /// Arguments of `proposal new`.
@@ -216,7 +216,7 @@ pub(super) async fn run(
     }
     if args.preview {
         if json {
-            output::json(&WithCautions { subject: &preview, cautions: &cautions });
+            WithCautions { subject: &preview, cautions: &cautions }.print();
         } else {
             show::preview(&preview, &cautions);
         }
