@@ -317,8 +317,8 @@ impl Draws {
             0 => "If they were not, the figures hold only for the declarations that were left."
                 .into(),
             count if self.is_contradicted => format!(
-                "The result of the test depends on that, because it does not hold once those \
-                 selections are added. The {count} random controls therefore do not count as random."
+                "The result depends on that, because the scores rank those selections much worse than \
+                 the random controls. The {count} random controls therefore do not count as random."
             ),
             count => format!("The {count} random controls therefore do not count as random."),
         };
@@ -385,7 +385,9 @@ impl Draws {
             ),
         };
         if self.missing_scores.is_empty() {
-            return "Write the selecting model's name and score into every control result.".into();
+            return "Draw the random controls first. If a model selects, write its name and score into \
+                    every control result."
+                .into();
         }
         Vec::from_iter(self.missing_scores.iter().take(MAX_REMEDIES).map(describe)).join(" ")
     }

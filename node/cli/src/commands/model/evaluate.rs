@@ -117,7 +117,7 @@ pub(super) fn describe_cases(review: &Review) -> String {
             )
         }
         None => format!(
-            "There is nothing to test: a fair test can begin on {from}, and the period has no own controls with a score from then on."
+            "There is nothing to test: a fair test can begin on {from}, and no own control from then on has a score of every tested model."
         ),
     };
     match left_out {

@@ -177,7 +177,7 @@ async fn add_test(
     let review: Review = serde_json::from_value(scores::evaluate(client, scores, form).await?)?;
     card.evaluation = review.models.first().and_then(|it| it.evaluation.clone());
     let message = format!(
-        "nothing was registered: a test needs both findings and clean results. {}",
+        "nothing was registered: a test needs fair cases with findings and with clean results. {}",
         evaluate::describe_cases(&review)
     );
     let obstacles = Vec::from_iter(evaluate::obstacles(&review).map(|it| it.message.as_str()));
