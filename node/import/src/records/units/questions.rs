@@ -51,7 +51,7 @@ pub struct UnitQuestion {
 pub struct UnitChoice {
     /// The `scale` that states this meaning.
     pub scale: i8,
-    /// The code of the unit or the currency, unless the rows state it or the mapping still lacks it.
+    /// The code of the unit or the currency, unless the rows state it or the mapping lacks it.
     pub unit: Option<String>,
     /// The power of ten by which the numbers count `unit`: 3 for thousands, and 6 for millions.
     pub power: i8,
