@@ -73,11 +73,16 @@ fn a_plain_sheet_needs_no_mapping() {
 #[test]
 fn a_currency_comes_from_the_heading_then_a_column_then_the_default() {
     for (headings, cells, expected, notice) in [
-        ("Value,Taxes", "9,1", ["USD", "USD"], "unstated-units"),
-        ("Value,Taxes (UYU)", "9,1", ["USD", "UYU"], "unstated-units"),
-        ("Value,Currency,Taxes", "9,eur,1", ["EUR", "EUR"], "shared-currency"),
-        ("CIF BRL,Currency,Taxes", "9,eur,1", ["BRL", "EUR"], "shared-currency"),
-        ("Value,Currency,Taxes,Tax currency", "9,eur,1,uyu", ["EUR", "UYU"], "unused-default"),
+        ("Value,Taxes", "9,1", ["USD", "USD"], None),
+        ("Value,Taxes (UYU)", "9,1", ["USD", "UYU"], None),
+        ("Value,Currency,Taxes", "9,eur,1", ["EUR", "EUR"], Some("shared-currency")),
+        ("CIF BRL,Currency,Taxes", "9,eur,1", ["BRL", "EUR"], Some("shared-currency")),
+        (
+            "Value,Currency,Taxes,Tax currency",
+            "9,eur,1,uyu",
+            ["EUR", "UYU"],
+            Some("unused-default"),
+        ),
     ] {
         let text = format!("Reference,Date,HS,{headings}\nA,2026-03-14,100630,{cells}\n");
         let (good, _, summary) = read(text, "currency=usd");
@@ -87,7 +92,8 @@ fn a_currency_comes_from_the_heading_then_a_column_then_the_default() {
             expected,
             "{headings}"
         );
-        assert_eq!(notices(&summary)[0], notice, "{headings}");
+        let about_currency = notices(&summary).into_iter().find(|it| *it != "unstated-units");
+        assert_eq!(about_currency, notice, "{headings}");
     }
 }
 

@@ -17,6 +17,8 @@ const NEEDED: &[&str] = &[
     "precinto_client::types::CarnetMovement.missing_exits",
     "precinto_client::types::DetailedDocument.later_holder",
     "precinto_client::types::MissingExit",
+    // The node and the CLI read this field. The list of the API includes hidden fields.
+    "precinto_protocol::documents::RecordedMovement.missing_exits",
 ];
 
 type Api = BTreeSet<String>;
