@@ -31,6 +31,7 @@ def test_a_document_has_the_answers_of_the_vectors(vector):
     answer, details = report.text().split("\n\n", 1)
     assert (f"its holder is {vector['later_holder']}" in answer) == bool(vector["later_holder"])
     assert ("At the time of the proof, the answer is" in answer) == bool(vector["later_status"])
+    assert "authorization" not in answer
     assert ("NO EXIT recorded by br-rfb" in details) == bool(exits)
 
 

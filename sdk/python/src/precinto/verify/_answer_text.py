@@ -152,7 +152,9 @@ def row_verdict_line(row: ProvenRow) -> str:
 def verdict_line(question: Question, result: Answer) -> str:
     """Returns an answer with its reason."""
     word = "ELIGIBLE" if question.subject is Subject.BENEFIT else "IN FORCE"
-    return _verdict(word, result.reason, yes=result.yes)
+    verdict = _verdict(word, result.reason, yes=result.yes)
+    # A document shares some reason codes with authorizations.
+    return verdict.replace("the authorization", "the document") if question.document else verdict
 
 
 def _verdict(word: str, reason: str, *, yes: bool | None) -> str:
