@@ -404,6 +404,10 @@ async fn with_two_nodes_of_each_member_a_channel_goes_on_when_one_is_lost() {
     finding_arrives(&network, 3).await;
 
     network.kill(1);
+    // A node still reports that it is ready until it notices the loss of its leader.
+    let officer = client(&network, 4, "officer");
+    let leader = async || officer.status().await.ok()?.leader.filter(|it| *it != 1);
+    eventually("another node leads", PATIENCE, leader).await;
     ready(&network, &[2, 3, 4]).await;
     let through =
         |node, args: &[&str]| json(&network, &in_channel(&[&["--at", node], args].concat()));

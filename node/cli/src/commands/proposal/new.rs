@@ -26,11 +26,7 @@ use super::{
     Author, WithCautions, policies::ResultingPolicies, print, refuse_warnings, show, submit,
     upgrade::Upgrade,
 };
-use crate::{
-    commands::root::explain_error,
-    exit::Failure,
-    output::received::Receive,
-};
+use crate::{commands::root::explain_error, exit::Failure, output::received::Receive};
 
 /// Arguments of `proposal new`.
 #[derive(Debug, Args)]
