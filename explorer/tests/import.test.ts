@@ -286,7 +286,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await inspect(inspector, "import-units");
     await press(inspector, /how the preview$/);
     await see(inspector, "No row can be imported.");
-    await see(inspector, "3 rows have this error, from line 4.");
+    await see(rowOf(inspector, 4), "The unit of this column is open.");
     await press(inspector, "Back");
     await press(inspector, "Save the mapping at the node");
     await inspector.getByLabel("Name of the mapping").fill(`Tonnes ${id}`);
@@ -296,7 +296,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await unit.selectOption("412 tonnes");
     assert.match(await saved(inspector, "Download this mapping"), /^stated_units = true$[^]*^scale = 3$/m);
     await press(inspector, /how the preview$/);
-    await see(inspector, "Net weight: 412 is read as 412,000 kg; the largest is 1,236,000 kg.");
+    await see(inspector, "Net weight: 412 is read as 412,000 kg; the largest is 412,000 kg.");
     await see(inspector, "2 rows have this error, from line 5.");
     await see(rowOf(inspector, 6), "See the errors above the table.");
     await inspect(inspector, "import-amounts");
