@@ -320,8 +320,12 @@ impl Network {
         for declared in declarations {
             match declared {
                 Declared::Cutoff(owner, record_type, month) => {
-                    let mut expired = self.records.iter().filter(|it| it.is_expired_at(node));
-                    assert!(!expired.any(|it| node.has_traces(it.newest())), "the wipe is missing");
+                    // The mark of a lost version has only its public commitment, and needs no wipe.
+                    let expired = self.records.iter().filter(|it| it.is_expired_at(node));
+                    let was_stored =
+                        |it: &&Version<Facts>| self.received[index].contains(&it.commitment);
+                    let mut stored = expired.map(Known::newest).filter(was_stored);
+                    assert!(!stored.any(|it| node.has_traces(it)), "the wipe is missing");
                     self.leader.declare_cutoff((&owner, record_type, month), holder);
                 }
                 Declared::Record(record) => {
