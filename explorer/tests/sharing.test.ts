@@ -197,7 +197,9 @@ story("members share under an agreement, check documents and read tables", async
   });
 
   await step("a carnet names the member that recorded no exit, and an ended document can be made void", async () => {
-    const [toured, next] = ["toured", "next"].map((it) => createHash("sha256").update(`${it} ${id}`).digest("hex"));
+    const digestOf = (name: string): string => createHash("sha256").update(`${name} ${id}`).digest("hex");
+    const toured = digestOf("toured");
+    const next = digestOf("next");
     const document = (member: string, command: string) => cli("--at", member, "document", ...command.split(" "));
     const terms = "--kind ata-carnet --from 2026-01-01 --until 2026-06-30";
     await document("cl-sna", `issue ${toured} ${terms} --items 2`);
