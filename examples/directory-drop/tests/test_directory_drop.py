@@ -232,6 +232,9 @@ def test_files_wait_in_their_order_until_they_are_committed(network: Network, tm
     finally:
         for it in others:
             it.send_signal(signal.SIGCONT)
+    # The node can commit a moment before it ends the outage.
+    with network.client(1) as client, warnings.catch_warnings(action="ignore"):
+        eventually("the end of the outage", lambda: not client.status().cut_off)
     eventually("the filing", inbox.process_files)
     assert names(tmp_path / "filed") == ["later.jsonl", "seizure.jsonl"]
     assert len(on_record(network, "SZ-1") + on_record(network, "SZ-2")) == 2
