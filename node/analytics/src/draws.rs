@@ -229,8 +229,7 @@ pub(crate) fn check(
                 let lacks_scores = !unscored.is_empty()
                     || selector.is_some()
                     || name.is_some_and(|it| scoring.contains(it));
-                let is_by_model = selection.is_by_model();
-                let group = Group { selected: &selected, random: &random, is_by_model };
+                let group = Group { selected: &selected, random: &random };
                 let is_contradicted =
                     !lacks_scores && !is_beside_selector && depends_on_draw(cases, group, tested);
                 draws.is_contradicted |= is_contradicted;
@@ -239,7 +238,7 @@ pub(crate) fn check(
                     draws.selections.extend(&selected);
                 }
                 unscored.extend(name);
-                if (!unscored.is_empty() || is_by_model || is_contradicted)
+                if (!unscored.is_empty() || selection.is_by_model() || is_contradicted)
                     && !random.iter().all(|it| draws.among_the_rest.contains(it))
                 {
                     draws.unchecked.insert(name.map(String::from));

@@ -108,6 +108,6 @@ pub use threat::Threat;
 pub use trained::{NOT_EVALUATED_WARNING, TrainingError, TrainingOutput};
 pub use training::{DataError, Input, Part, Row, TrainingSet};
 pub use vanishing::{Presence, VANISHED_FIELDS};
-pub use verdict::{Judgement, RecentCases, Verdict};
+pub use verdict::{Judgement, RecentCases, Verdict, is_clearly_below};
 pub use version::{FEATURE_VERSION, WINDOW_FEATURE_VERSION};
 pub use window::{MANY_RESULTS, Window};

@@ -23,8 +23,6 @@ pub(crate) type Scores = [Option<f64>];
 pub(crate) struct Group<'a> {
     pub(crate) selected: &'a [usize],
     pub(crate) random: &'a [usize],
-    /// Whether the results say that a model made the selections.
-    pub(crate) is_by_model: bool,
 }
 
 /// Whether a conclusion from the random controls fails if they were drawn among the rest. A
@@ -38,7 +36,6 @@ pub(crate) fn depends_on_draw(cases: &[Case<'_>], group: Group<'_>, tested: &[&S
     let recent = Group {
         selected: &group.selected[group.selected.partition_point(is_old)..],
         random: &group.random[group.random.partition_point(is_old)..],
-        ..group
     };
     let chance = vec![Some(0.0); cases.len()];
     let loses_any_lead = |group: Group<'_>| {
@@ -48,9 +45,8 @@ pub(crate) fn depends_on_draw(cases: &[Case<'_>], group: Group<'_>, tested: &[&S
     loses_any_lead(group) || recent.random.len() < group.random.len() && loses_any_lead(recent)
 }
 
-/// Whether the first of `models` clearly leads on the random controls, and loses that lead when the
-/// selections are added. After a model's selections, a clearly smaller lead also counts. Rules and
-/// tips often find fraud that no model can see, so they shrink a lead after a complete draw too.
+/// Whether the first of `models` clearly leads on the random controls, and loses that lead or a
+/// clear part of it when the selections are added.
 fn loses_lead(cases: &[Case<'_>], group: Group<'_>, models: [&Scores; 2]) -> bool {
     let has_scores = |index: &usize| models.iter().all(|scores| scores[*index].is_some());
     let mut scored = Vec::from_iter(group.random.iter().copied().filter(has_scores));
@@ -77,7 +73,6 @@ fn loses_lead(cases: &[Case<'_>], group: Group<'_>, models: [&Scores; 2]) -> boo
     let [model, rival] = rank(&scored[..random_count]);
     estimate_metrics(&model, Some(&rival)).is_some_and(|on_random| {
         let least_lead = on_random.auc.low.0;
-        let is_smaller = group.is_by_model && lowest < least_lead - MIN_AUC_DROP;
-        least_lead > 0.0 && (lowest < MIN_AUC_DROP || is_smaller)
+        least_lead > 0.0 && lowest < MIN_AUC_DROP.max(least_lead - MIN_AUC_DROP)
     })
 }

@@ -323,8 +323,8 @@ impl Judgement {
             };
             let unfair_draws = cases.iter().filter(|(case, _)| case.is_unfair_draw()).count();
             if unfair_draws > 0 {
-                summary += &format!(
-                    " {unfair_draws} random controls do not count, because they may come only from the declarations that a model had left."
+                summary = format!(
+                    "{unfair_draws} random controls do not count, because they may come only from the declarations that a model had left. {summary}"
                 );
             }
             let mut results = cases.iter().filter_map(|(case, _)| case.result);
@@ -464,7 +464,8 @@ fn weakness(
     is_weak.then(|| Warning::new(Verdict::NotBetterThanRandom.name(), message))
 }
 
-pub(crate) fn is_clearly_below(now: Estimate, on_card: Estimate) -> bool {
+/// Whether the first AUC is lower than the second by more than chance explains.
+pub fn is_clearly_below(now: Estimate, on_card: Estimate) -> bool {
     let standard_error = |auc: Estimate| (auc.high.0 - auc.low.0) / (2.0 * 1.96);
     // Avoid `hypot`, which would need glibc 2.35.
     let combined_error = (standard_error(now).powi(2) + standard_error(on_card).powi(2)).sqrt();

@@ -312,10 +312,9 @@ fn a_verdict_that_depends_on_the_draw_of_an_unknown_selector_is_withheld() {
     for selection in [&by_rule, &by_model, &json!({"reason": "model"})] {
         assert_eq!(judge(selection, -AUC_90), withheld, "{selection}");
         assert_eq!(judge(selection, AUC_90), (Verdict::Works, false), "{selection}");
+        // The challenger is blind to the selections' fraud, so its AUC is either 0.9 or about 0.7.
+        assert_eq!(judge(selection, 0.0), withheld, "{selection}");
     }
-    // The challenger is blind to the selections' fraud, so its AUC is either 0.9 or about 0.7.
-    assert_eq!(judge(&by_model, 0.0), withheld);
-    assert_eq!(judge(&by_rule, 0.0), (Verdict::Works, false));
 }
 
 /// Returns one day's controls: `selected` ones with high scores, and `random` ones with low scores.
