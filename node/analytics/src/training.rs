@@ -174,13 +174,12 @@ impl TrainingSet {
         }
         let mut sample_weight = statistics.strata.sampler(max_rows);
         let sample = cases.iter().filter_map(|(input_index, case)| {
-            let case = case.unpack();
-            Some(SampledCase {
-                input_index: *input_index,
-                weight: sample_weight(&case)?,
-                case,
-                features: Vec::new(),
-            })
+            let mut case = case.unpack();
+            let weight = sample_weight(&case)?;
+            // The sample takes most of a training's memory, so it keeps only what training reads.
+            case.identifiers = Vec::new();
+            case.consignment.lines = case.consignment.lines.to_vec();
+            Some(SampledCase { input_index: *input_index, weight, case, features: Vec::new() })
         });
         let own_cases = statistics.own_cases;
         let test_start_index = oldest_to_skip(own_cases.iter().map(|case| case.lines), max_rows)
