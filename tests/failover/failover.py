@@ -198,7 +198,7 @@ class Run:
         until("a complete feed", is_synced)
         network.link(node, up=False, peer=sibling)
         broken = time.monotonic()
-        until("the feed to wait", lambda: not is_synced())
+        assert not is_synced(), "the first full list after the break must already wait"
         noticed_s = time.monotonic() - broken
         assert "decisions" in api.may_lack, api.may_lack
         assert not api.is_cut_off, "the node must keep its quorum"

@@ -195,7 +195,7 @@ codes! {
         "Run `precinto exchange status`. Check the links and the disks of both nodes. To receive records, a node needs free space of twice `disk.reserve_mib`";
     FeedWaiting, "feed-waiting", Warning,
         "The feed cannot give a national system a complete copy, because this node lacks some records or decisions. Another node of this member may have them",
-        "Start the member's other nodes, or replace a lost one. If they are running, check this node's free disk space";
+        "Start the member's other nodes, or replace a lost one. If they are running, check that this node reaches them, and that it has free disk space";
     WitnessMissing, "witness-missing", Warning,
         "A configured witness has not signed a checkpoint for 15 minutes",
         "Find the cause in the log, and check `tlog.witnesses`";

@@ -17,7 +17,11 @@ use precinto_member::{
     withholdings::extender::{NameRequirement, Snapshot},
 };
 use precinto_ports::{AwaitedQuery, ChangesQuery, codes};
-use precinto_protocol::{cbor, hash::Hash, identity::MemberId};
+use precinto_protocol::{
+    cbor,
+    hash::Hash,
+    identity::{MemberId, NodeId},
+};
 use precinto_register::{Absence, Audience, RegisterState, View, fingerprint};
 use tokio::time::{Instant, sleep};
 
@@ -41,6 +45,9 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 /// would repeat the request without a pause. With `more` false, it would treat the list as
 /// complete.
 const SIBLING_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Longest wait for the check of the links to the siblings, which takes up to five seconds.
+const LINK_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The feed of one channel.
 pub(crate) struct StateFeed {
@@ -96,6 +103,19 @@ struct LedgerPosition {
     /// uses its own clock to apply such changes.
     #[n(3)]
     scheduled_change_ms: u64,
+}
+
+/// The state of the node from which a request starts.
+struct Start {
+    /// The siblings whose decisions this node may have missed.
+    missed: Vec<NodeId>,
+    /// The operators on the consumer's watch list.
+    watched: BTreeSet<Hash>,
+    selection_hash: u64,
+    /// The [`FeedCursor::feed_id`] of a new full list.
+    new_feed_id: u64,
+    /// The consumer's cursor, if the node can continue from it.
+    cursor: Option<FeedCursor>,
 }
 
 /// A page that is being filled.
@@ -173,24 +193,20 @@ impl StateFeed {
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
         let mut newest_seen = self.catch_up_to(cursor.and_then(|it| it.newest_seen)).await?;
-        // Read the watch list after the missed siblings. In the opposite order, an outdated list
-        // could count as complete.
-        let mut missed = self.siblings.missed();
+        let mut start = self.start(selection, cursor);
+        // At the end of a full list, the consumer deletes each finding that the list lacked. It may
+        // have received one from a sibling a moment ago, after the link to that sibling broke.
+        if start.cursor.is_none() && selection.includes_findings {
+            if !self.siblings.await_link_checks(LINK_CHECK_TIMEOUT).await {
+                let detail = "the node cannot tell yet whether it has its siblings' decisions";
+                return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
+            }
+            start = self.start(selection, cursor);
+        }
+        let Start { mut missed, watched, selection_hash, new_feed_id: feed_id, cursor } = start;
         let mut omissions =
             BTreeSet::from_iter((!missed.is_empty()).then_some(Omission::Decisions));
         missed.retain(|_| selection.includes_findings);
-        let watch = selection.account.as_ref().map(|it| self.member.watch_lists.read(it));
-        let watched = watch.map(|it| it.tags()).unwrap_or_default();
-        let round =
-            selection.includes_findings.then(|| self.doubts.lock().round(missed.is_empty()));
-        let selection_hash =
-            self.cursor_hasher.hash_one(fingerprint(&(selection, &watched, round)));
-        let uptime_ms = self.started.elapsed().as_millis() as u64;
-        let feed_id = selection_hash.wrapping_add(uptime_ms);
-        // Discard a cursor from another node, from before a restart, or for another selection. For
-        // a matching cursor, subtracting the hash leaves the uptime at the consumer's reset, which
-        // cannot exceed the present uptime. For any other cursor, it leaves a random number.
-        let cursor = cursor.filter(|it| it.feed_id.wrapping_sub(selection_hash) <= uptime_ms);
         let items = Vec::from_iter(cursor.is_none().then(|| FeedItem::marker("reset")));
         let cursor = cursor.unwrap_or(FeedCursor { feed_id, ..FeedCursor::default() });
         let mut page = PageBuilder {
@@ -270,6 +286,25 @@ impl StateFeed {
             }
             sleep(time_left.min(POLL_INTERVAL)).await;
         }
+    }
+
+    fn start(&self, selection: &Selection, cursor: Option<FeedCursor>) -> Start {
+        // Read the watch list after the missed siblings. In the opposite order, an outdated list
+        // could count as complete.
+        let missed = self.siblings.missed();
+        let watch = selection.account.as_ref().map(|it| self.member.watch_lists.read(it));
+        let watched = watch.map(|it| it.tags()).unwrap_or_default();
+        let round =
+            selection.includes_findings.then(|| self.doubts.lock().round(missed.is_empty()));
+        let selection_hash =
+            self.cursor_hasher.hash_one(fingerprint(&(selection, &watched, round)));
+        let uptime_ms = self.started.elapsed().as_millis() as u64;
+        let new_feed_id = selection_hash.wrapping_add(uptime_ms);
+        // Discard a cursor from another node, from before a restart, or for another selection. For
+        // a matching cursor, subtracting the hash leaves the uptime at the consumer's reset, which
+        // cannot exceed the present uptime. For any other cursor, it leaves a random number.
+        let cursor = cursor.filter(|it| it.feed_id.wrapping_sub(selection_hash) <= uptime_ms);
+        Start { missed, watched, selection_hash, new_feed_id, cursor }
     }
 
     /// Returns the owners of the selected records that might still come from another node of the

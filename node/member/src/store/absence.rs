@@ -6,9 +6,9 @@
 use std::time::Duration;
 
 use precinto_protocol::identity::NodeId;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use super::siblings::{Siblings, State};
+use super::siblings::{Link, Siblings, State};
 
 /// Interval at which the process notes that it is running.
 const TICK: Duration = Duration::from_millis(200);
@@ -25,6 +25,16 @@ const SILENT_AFTER: Duration = Duration::from_secs(3);
 
 /// Maximum time after a freeze for which requests wait for the siblings' changes.
 const WAKE_WAIT: Duration = Duration::from_secs(5);
+
+/// Number of consecutive checks that must show a broken link. A sibling that is starting or failing
+/// can be heard by another node a moment earlier or longer.
+const BROKEN_CHECKS: u32 = 3;
+
+impl Link {
+    fn is_missed(&self) -> bool {
+        self.complete_at.is_none() || self.doubted_at.is_some()
+    }
+}
 
 impl State {
     /// Doubts the siblings that are silent while this node is cut off from the ledger.
@@ -67,13 +77,40 @@ impl Siblings {
         });
     }
 
-    /// Records that a sibling is running although this node cannot reach it.
-    pub fn doubt(&self, node: NodeId) {
+    /// Records that until `time`, this node heard a sibling, or that no node heard it.
+    pub fn record_sound_link(&self, node: NodeId, time: Instant) {
         self.state.send_modify(|state| {
             if let Some(link) = state.links.get_mut(&node) {
+                link.sound_until = link.sound_until.max(Some(time));
+                link.broken_checks = 0;
+            }
+        });
+    }
+
+    /// Records that only other nodes hear a sibling. Repeated records make that sibling
+    /// [missed](Self::missed).
+    pub fn record_broken_link(&self, node: NodeId) {
+        self.state.send_modify(|state| {
+            let Some(link) = state.links.get_mut(&node) else { return };
+            link.broken_checks += 1;
+            if link.broken_checks >= BROKEN_CHECKS {
+                tracing::warn!(node, "a sibling is running, but the link to it is broken");
+                link.broken_checks = 0;
                 link.doubted_at = Some(Instant::now());
             }
         });
+    }
+
+    /// Waits at most `limit` until [`missed`](Self::missed) is right about all decisions that were
+    /// made before this call, and returns whether it is. A link can have broken a moment ago.
+    pub async fn await_link_checks(&self, limit: Duration) -> bool {
+        let began = Instant::now();
+        let are_checked = |state: &State| {
+            state.links.iter().all(|(id, link)| {
+                link.sound_until >= Some(began) || link.is_missed() || self.is_outdated(*id)
+            })
+        };
+        timeout(limit, self.state.subscribe().wait_for(are_checked)).await.is_ok()
     }
 
     /// Returns the siblings whose decisions this node may have missed: it has not reached them
@@ -84,7 +121,7 @@ impl Siblings {
         self.note_running();
         let state = self.state.borrow();
         let links = state.links.iter();
-        let missed = links.filter(|(_, it)| it.complete_at.is_none() || it.doubted_at.is_some());
+        let missed = links.filter(|(_, it)| it.is_missed());
         let mut nodes = state.awaited.clone();
         nodes.extend(missed.map(|(id, _)| *id));
         drop(state);

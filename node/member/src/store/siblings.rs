@@ -80,6 +80,10 @@ pub(super) struct Link {
     /// The last time at which this node was [absent](super::absence), unless the sibling has
     /// replied since.
     pub(super) doubted_at: Option<Instant>,
+    /// No decision that the sibling made before this time is missing because of a broken link.
+    pub(super) sound_until: Option<Instant>,
+    /// The number of consecutive checks that have shown a broken link.
+    pub(super) broken_checks: u32,
     /// The last time at which the sibling reported being up to date with the ledger. Initially, the
     /// time at which the link was created.
     pub(super) ready_at: Instant,
@@ -120,6 +124,8 @@ impl Siblings {
             failed: None,
             complete_at: None,
             doubted_at: None,
+            sound_until: None,
+            broken_checks: 0,
             ready_at: Instant::now(),
         };
         self.state.send_modify(|state| {

@@ -146,6 +146,8 @@ impl Siblings {
             if is_contiguous && is_last {
                 link.complete_at = Some(Instant::now());
                 link.doubted_at.take_if(|it| asked_at >= Some(*it));
+                link.sound_until = link.sound_until.max(asked_at);
+                link.broken_checks = 0;
                 state.awaited.remove(&sender);
                 are_in_sync = link.confirmed >= self.store.sequence();
             }

@@ -182,6 +182,39 @@ async fn a_sibling_is_missed_until_its_first_update_and_after_this_node_was_away
     assert!(one.siblings.missed().is_empty());
 }
 
+#[tokio::test]
+async fn a_check_of_the_links_ends_with_a_later_reply_a_failed_sibling_or_a_broken_link() {
+    let [one, other] = [0, 1].map(|id| Node::new(id, &[]));
+    let siblings = &one.siblings;
+    siblings.set_nodes(&[1].into(), [2].into(), true);
+    other.send_to(&one);
+    let now = tokio::time::Instant::now;
+    let reply = |asked_at| {
+        siblings.receive_reply(1, &other.siblings.update_for(0).unwrap(), asked_at).unwrap();
+    };
+    let endings: [(&dyn Fn(), bool); 3] = [
+        (&|| reply(now()), false),
+        (&|| siblings.record_sound_link(1, now()), false),
+        (&|| siblings.record_broken_link(1), true),
+    ];
+    for (end, is_missed) in endings {
+        let earlier = now() - Duration::from_millis(1);
+        let mut check = pin!(siblings.await_link_checks(Duration::from_secs(60)));
+        assert!(poll(check.as_mut()).is_pending());
+        reply(earlier);
+        siblings.record_sound_link(1, earlier);
+        siblings.record_broken_link(1);
+        siblings.record_broken_link(1);
+        assert!(poll(check.as_mut()).is_pending());
+        end();
+        assert_eq!(poll(check), Poll::Ready(true));
+        assert_eq!(siblings.missed() == [1], is_missed);
+    }
+    reply(now());
+    assert!(siblings.missed().is_empty());
+    assert!(!siblings.await_link_checks(Duration::from_millis(1)).await);
+}
+
 #[test]
 fn a_repeated_change_of_a_watch_list_replaces_an_unseen_one() {
     let tag = Hash([7; 32]);

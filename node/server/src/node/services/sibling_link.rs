@@ -19,10 +19,6 @@ const HEARD_WITHIN: Duration = Duration::from_secs(2);
 /// Interval between the checks of a silent sibling, and the longest wait for a reply.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Number of consecutive checks that must show a broken link. A sibling that is starting or failing
-/// can be heard by another node a moment earlier or longer.
-const CONFIRMATIONS: u32 = 3;
-
 /// Pause between requests to a node of release 0.6, which logs each one as malformed.
 const REFUSAL_PAUSE: Duration = Duration::from_secs(600);
 
@@ -32,22 +28,21 @@ impl Exchange {
         self.network.has_heard_from(node, HEARD_WITHIN)
     }
 
-    /// Doubts a sibling whenever only other nodes hear it, until that sibling is retired.
+    /// Checks the link to a sibling, until that sibling is retired.
     pub(super) async fn watch_link_to(self: Arc<Self>, sibling: NodeId) {
         let mut refused_at = BTreeMap::new();
-        let mut confirmations = 0;
         while self.siblings.active().contains(&sibling) {
             sleep(CHECK_INTERVAL).await;
-            let is_broken = !self.hears(sibling)
-                && !self.siblings.missed().contains(&sibling)
-                && self.is_heard_elsewhere(sibling, &mut refused_at).await;
-            confirmations = if is_broken { confirmations + 1 } else { 0 };
-            if confirmations == CONFIRMATIONS {
-                tracing::warn!(
-                    node = sibling,
-                    "a sibling is running, but the link to it is broken"
-                );
-                self.siblings.doubt(sibling);
+            let began = Instant::now();
+            if self.siblings.missed().contains(&sibling) {
+                continue;
+            }
+            if self.hears(sibling) {
+                self.siblings.record_sound_link(sibling, began - HEARD_WITHIN);
+            } else if self.is_heard_elsewhere(sibling, &mut refused_at).await {
+                self.siblings.record_broken_link(sibling);
+            } else {
+                self.siblings.record_sound_link(sibling, began);
             }
         }
     }
