@@ -66,13 +66,12 @@ pub fn standing(
     let decode_document = |entry: &RecordLogEntry| {
         cbor::decode(&entry.payload).map(|change: DocumentChange| change.document)
     };
-    let mut document = decode_document(last)?;
-    // A revocation for error or fraud applies at all times. Otherwise, use the entry that was in
-    // effect at the effective time.
-    if !document.reason.is_some_and(RevokeReason::makes_void) {
-        document = decode_document(
-            known_entries().rfind(|it| it.time_ms <= as_of.effective_ms).unwrap_or(first),
-        )?;
+    let in_effect = known_entries().rfind(|it| it.time_ms <= as_of.effective_ms).unwrap_or(first);
+    let mut document = decode_document(in_effect)?;
+    let latest = decode_document(last)?;
+    // A revocation for error or fraud applies at all times, but does not change who held the title.
+    if latest.reason.is_some_and(RevokeReason::makes_void) {
+        document = Document { title: document.title, ..latest };
     }
     let as_of_ms = as_of.effective_ms;
     Ok(Some(DocumentAnswer { as_of_ms, standing: document.standing(as_of_ms), document }))

@@ -109,15 +109,15 @@ def _document(
     if not recorded:
         return ProvenDocument(document=digest, standing="not-issued", changes=changes)
     # A void document was never valid. Any other change applies from the time of its recording.
-    is_void = recorded[-1].reason in _VOID_REASONS
-    state = next((it for it in reversed(recorded) if is_void or it.recorded <= effective), recorded[0])
+    in_effect = next((it for it in reversed(recorded) if it.recorded <= effective), recorded[0])
+    state = recorded[-1] if recorded[-1].reason in _VOID_REASONS else in_effect
     latest = changes[-1]
     return ProvenDocument(
         document=digest,
         standing=_standing(state, membership, effective, known),
-        holder=state.holder,
+        holder=in_effect.holder,
         later_status=latest.status if latest.status != state.status else None,
-        later_holder=latest.holder if latest.holder != state.holder else None,
+        later_holder=latest.holder if latest.holder != in_effect.holder else None,
         changes=changes,
         movements=movements,
     )
