@@ -214,7 +214,15 @@ pub fn read<E: From<Error>>(
     let shape = Shape::of(record_type);
     let field = |it: &str| shape.find(it).map(|it| shape::field_name(&it.0));
     let table = Table { input, mapping, field_for_heading: &field, parsed: None };
-    read_rows(table, |head| Layout::new(record_type, &shape, mapping, head), visit)
+    let mut place_notices = Vec::new();
+    let bind = |head: &Head| {
+        let layout = Layout::new(record_type, &shape, mapping, head)?;
+        place_notices = places::notices(&shape, &layout.binding);
+        Ok(layout)
+    };
+    let mut summary = read_rows(table, bind, visit)?;
+    summary.notices.append(&mut place_notices);
+    Ok(summary)
 }
 
 fn read_rows<E: From<Error>>(

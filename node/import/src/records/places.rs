@@ -1,9 +1,11 @@
-//! Keeps a [draft mapping](crate::draft) from taking the names of places for their codes. A name
+//! Keeps a [draft mapping](crate::draft) or an import from taking the names of places for their codes. A name
 //! such as `LUQUE` has the form of a UN/LOCODE, here that of a place in Luxembourg.
+
+use precinto_tabular::Remedy;
 
 use super::{shape::Shape, value::Kind};
 use crate::{
-    Rule,
+    Binding, BoundField, Notice, Rule,
     draft::{Sources, columns::Column, labels::country},
     placeholder::is_placeholder,
 };
@@ -26,19 +28,30 @@ pub(super) fn has_place_codes(column: &Column) -> bool {
     column.values.iter().all(|(cell, _)| is_code(cell.text()) || is_placeholder(cell.text()))
 }
 
-/// Reviews each place that has a column by its heading alone, unless the heading is exactly the
-/// field's name. The column becomes a proposal if it has codes, and is left unread otherwise.
+/// Leaves each place unread that has a column by its heading alone, unless the heading is exactly
+/// the field's name.
 pub(super) fn review_places(shape: &Shape, sources: &mut Sources<'_>) {
     let places = sources.fields.keys().filter(|it| is_place(shape, it));
     for name in Vec::from_iter(places.cloned()) {
-        sources.release_if(&name, |it| it.heading != name && !has_place_codes(it));
-        match sources.fields.get_mut(&name) {
-            Some(source) if source.column.is_some_and(|it| it.heading == name) => {}
-            Some(source) => source.add_to_mapping(&name),
-            // Without an entry in the mapping, the import would read the column by its heading.
-            None => {
-                sources.set_if_absent(&name, Rule { value: Some("".into()), ..Rule::default() })
-            }
-        }
+        sources.release_if(&name, |it| it.heading != name);
+        // Without an entry in the mapping, the import would read the column by its heading.
+        sources.set_if_absent(&name, Rule { value: Some("".into()), ..Rule::default() });
     }
+}
+
+/// Returns a warning about each place that an import reads from such a column.
+pub(super) fn notices(shape: &Shape, binding: &Binding) -> Vec<Notice> {
+    let is_guessed = |it: &&BoundField| {
+        it.is_matched_by_heading() && it.column != it.name && is_place(shape, &it.name)
+    };
+    let notice = |BoundField { name, column, .. }: &BoundField| {
+        let detail = format!(
+            "warning: the column {column:?} is read as UN/LOCODEs, so the name LUQUE would be a \
+             place in Luxembourg. Write under [fields] \"{name}\" = {column:?} if it has codes, or \
+             \"{name}\" = {{ value = \"\" }} if it has names"
+        );
+        let notice = Notice::new("unclear-columns", detail).with(Remedy::new("fields", &[name]));
+        Notice { value: Some(column.clone()), ..notice }
+    };
+    binding.fields.iter().filter(is_guessed).map(notice).collect()
 }

@@ -223,6 +223,14 @@ fn a_draft_takes_no_name_for_the_code_of_a_place() {
         (field.state, field.column.is_some(), summary.unread.is_empty())
     };
     assert_eq!(place("PLACE", ["LUQUE", "LUQUE", "ASUNCION"]), (State::Proposed, false, false));
-    assert_eq!(place("PLACE", ["PYASU", "uy mvd", "PYASU"]), (State::Proposed, true, true));
+    assert_eq!(place("PLACE", ["LUQUE", "LUQUE", "LUQUE"]), (State::Proposed, false, false));
     assert_eq!(place("place", ["PYASU", "UYMVD", "PYASU"]), (State::Given, true, true));
+
+    let warns = |heading: &str, fields: Value| {
+        let summary =
+            import(format!("Case,HS,{heading}\nR,100630,LUQUE"), &mapping(false, fields)).2;
+        summary.notices.iter().any(|it| it.detail.contains("UN/LOCODE"))
+    };
+    assert!(warns("PLACE", json!({})));
+    assert!(!warns("PLACE", json!({ "place": "PLACE" })) && !warns("place", json!({})));
 }

@@ -151,7 +151,10 @@ impl Import {
             let invalid = report.invalid;
             let total = report.invalid + report.valid;
             let message = format!("nothing was filed: {invalid} of {total} records are invalid");
-            let hint = "correct the invalid rows, or file only the valid records with --skip-bad";
+            let hint = match report.valid {
+                0 => "correct the table or its mapping, as the errors above say",
+                _ => "correct the invalid rows, or file only the valid records with --skip-bad",
+            };
             return Err(Failure::failed("bad-rows", message, hint).into());
         }
         if report.pending > 0 {
