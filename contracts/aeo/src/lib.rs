@@ -12,7 +12,7 @@
 //!                        '-----------+-------------'
 //!                                    |  withdraw (one person); revoke, annul (proposed by one
 //!                                    v  person, approved by another)
-//!                    withdrawn, revoked, annulled   (final)
+//!                    withdrawn, revoked, annulled   (final, except that an annulment may follow)
 //! ```
 //! An *end* is a withdrawal, a revocation or an annulment.
 //!
@@ -44,7 +44,7 @@
 //!   the arguments. The endorsement policy requires an officer.
 //! * Every stored field was validated here, so partners read only well-formed values.
 //! * Only proposals that await four-eyes approval, and the index of extensions, are ever deleted.
-//!   An end is final. A member uses a number once.
+//!   An end is never undone. A member uses a number once.
 //! * A member can add only a bounded cost to a query, so it cannot make another member's query
 //!   fail.
 //!

@@ -83,6 +83,7 @@ pub(crate) fn check_not_ended(current: &Authorization, now_ms: u64) -> Result<()
 
 /// Returns the status that the authorization has after `action`, at ledger time `now_ms`.
 ///
+/// An annulment may follow a revocation or a withdrawal, which leave the earlier days valid.
 /// If the authorization has expired, the action must be an annulment, or its effective time
 /// `stated_ms` must be on or before the last day of validity.
 pub(crate) fn next_status(
@@ -93,7 +94,9 @@ pub(crate) fn next_status(
 ) -> Result<AeoStatus> {
     use AeoStatus::{Annulled, Revoked, Suspended, Valid, Withdrawn};
     let refuse = |code, message: &str| Err(Rejection::new(code, message));
-    check_not_ended(current, now_ms)?;
+    if action != Action::Annul || current.status == Annulled {
+        check_not_ended(current, now_ms)?;
+    }
     let at_ms = stated_ms.unwrap_or(now_ms).min(now_ms);
     let expired_after = current.terms.valid_until.filter(|last| last.end_ms() <= at_ms);
     if let (Some(last), false) = (expired_after, action == Action::Annul) {
@@ -155,8 +158,9 @@ pub(crate) fn end(
     check_before_end(current, end.effective_ms)?;
     // The first end is allowed even if the history is full, but replacing a scheduled end is not.
     // Without that rule, a member could grow the history endlessly by moving the end a little
-    // earlier each time.
-    if current.status.is_terminal() {
+    // earlier each time. The first annulment is allowed too, because no end can precede it.
+    let is_first_annulment = status == AeoStatus::Annulled && current.status != status;
+    if current.status.is_terminal() && !is_first_annulment {
         check_history_limit(moments(host, current)?.len())?;
     }
     host.remove(&Keys::of(current).pending);

@@ -26,6 +26,8 @@ const CHANGES_BY_STATUS: Record<string, (Change | "amend")[]> = {
   "not-yet-valid": ["amend", "revoke", "withdraw", "annul"],
   suspended: ["reinstate", "amend", "revoke", "withdraw", "annul"],
   expired: ["annul"],
+  revoked: ["annul"],
+  withdrawn: ["annul"],
 };
 
 type Action = [label: string, open: () => void];

@@ -134,13 +134,15 @@ fn every_action_on_every_status(mut ledger: MockLedger) {
     let mut end = [code::TERMINAL_STATUS; 6];
     // The amendment withdraws the consent.
     end[0] = "ok";
+    let mut annullable = end;
+    annullable[5] = "ok";
     let after = |first: &'static str, rest: [&'static str; 6]| [&[first][..], &rest[..]].concat();
     let rows: [(&[&str], Vec<&str>); 6] = [
         (&[], after("ok", [unknown; 6])),
         (&["certify"], after(taken, ["ok", "ok", valid, "ok", "ok", "ok"])),
         (&["certify", "suspend"], after(taken, ["ok", suspended, "ok", "ok", "ok", "ok"])),
-        (&["certify", "withdraw"], after(taken, end)),
-        (&["certify", "suspend", "revoke"], after(taken, end)),
+        (&["certify", "withdraw"], after(taken, annullable)),
+        (&["certify", "suspend", "revoke"], after(taken, annullable)),
         (&["certify", "annul"], after(taken, end)),
     ];
     let mut fresh = 0;

@@ -98,7 +98,7 @@ impl Model {
         }
         let ends = |action| matches!(action, Action::Revoke | Action::Withdraw | Action::Annul);
         let end_ms = history.iter().rev().find(|it| ends(it.action)).map(|it| it.effective_ms);
-        if end_ms.is_some_and(|end_ms| end_ms <= now_ms) {
+        if !annul && end_ms.is_some_and(|end_ms| end_ms <= now_ms) {
             return Some(code::TERMINAL_STATUS);
         }
         let changed_terms =
