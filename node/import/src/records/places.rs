@@ -1,5 +1,5 @@
-//! Keeps a [draft mapping](crate::draft) or an import from taking the names of places for their codes. A name
-//! such as `LUQUE` has the form of a UN/LOCODE, here that of a place in Luxembourg.
+//! Keeps a [draft mapping](crate::draft) or an import from taking the names of places for their
+//! codes. A name such as `LUQUE` has the form of a UN/LOCODE, here that of a place in Luxembourg.
 
 use precinto_tabular::Remedy;
 
