@@ -316,8 +316,8 @@ impl Draws {
             0 => "If they were not, the figures hold only for the declarations that were left."
                 .into(),
             count if self.is_contradicted => format!(
-                "The result depends on that, because the scores rank those selections much worse than \
-                 the random controls. The {count} random controls therefore do not count as random."
+                "The result depends on that, because the AUC is much lower with those selections than on \
+                 the random controls alone. The {count} random controls therefore do not count as random."
             ),
             count => format!("The {count} random controls therefore do not count as random."),
         };
@@ -384,8 +384,8 @@ impl Draws {
             ),
         };
         if self.missing_scores.is_empty() {
-            return "Draw the random controls first. If a model selects, write its name and score into \
-                    every control result."
+            return "Draw the random controls first. The node can check that as soon as a model \
+                    selects controls, and every control result has that model's name and score."
                 .into();
         }
         Vec::from_iter(self.missing_scores.iter().take(MAX_REMEDIES).map(describe)).join(" ")

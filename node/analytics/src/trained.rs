@@ -10,7 +10,7 @@ use precinto_protocol::aeo::Date;
 
 use crate::{
     Currency, FEATURES, Feature, Head, Input, LabelledDeclarations, Model, ModelError, Parameters,
-    Part, Threat, TrainingSet,
+    Part, Threat, TrainingSet, UNCHECKED_DRAW,
     card::{
         Calibration, Data, Evaluation, Figure, IgnoredField, Importance, Source, ThreatCard,
         Thresholds, Warning,
@@ -32,6 +32,12 @@ const MAX_NAMES_PER_WARNING: usize = 20;
 /// The warning for data that cannot be split into a training and a test period.
 pub const NOT_EVALUATED_WARNING: &str = "The model was not evaluated. Evaluation needs results with and without \
     a finding in the last quarter of your own results, and before it.";
+
+/// Returns no calibration if the test has left random controls out for their unchecked draw. The
+/// hit rate of such controls may be too low, and the scores are then no probabilities.
+fn unless_in_doubt(calibration: Option<Calibration>, warnings: &[Warning]) -> Option<Calibration> {
+    calibration.filter(|_| warnings.iter().all(|it| it.code != UNCHECKED_DRAW))
+}
 
 /// The outcome of training.
 pub struct TrainingOutput {
@@ -123,7 +129,7 @@ impl TrainingSet {
         let threats = model.threats.iter().map(card).collect();
         Ok(TrainingOutput {
             file: xgboost::write(&model),
-            calibration,
+            calibration: unless_in_doubt(calibration, &warnings),
             evaluation,
             thresholds,
             threats,
@@ -162,7 +168,7 @@ impl TrainingSet {
         let file = if is_current { xgboost::amend(file, &model)? } else { file.to_vec() };
         Ok(TrainingOutput {
             file,
-            calibration,
+            calibration: unless_in_doubt(calibration, &warnings),
             evaluation,
             thresholds,
             threats: Vec::new(),

@@ -331,6 +331,21 @@ fn each_threat_ranks_its_own_goods_first() {
 }
 
 #[test]
+fn random_controls_that_the_test_leaves_out_calibrate_nothing() {
+    // A rule selects every other declaration, and finds fraud that no model can see.
+    let is_selected = |number: u32| number % 2 == 1;
+    let mut controls = year(1_600, |number| match is_selected(number) {
+        true => (declaration(RICE), 0.3),
+        false => risky_cigarettes(number),
+    });
+    for (_, control) in (0..).zip(&mut controls).filter(|(number, _)| is_selected(*number)) {
+        control["selection"] = json!({"reason": "risk-rule"});
+    }
+    let border = Border::of(&controls);
+    assert!(border.warns("unchecked-draw") && border.trained.calibration.is_none());
+}
+
+#[test]
 fn a_score_says_whether_it_knows_later_results() {
     let border = Border::of(&year(400, risky_cigarettes));
     let past = with(declaration(RICE), "/accepted", "2025-06-01T10:00:00Z");
