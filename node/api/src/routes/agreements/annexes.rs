@@ -28,12 +28,20 @@ impl Annexes {
     /// Reads all annexes. A proposal stores its agreement and its annex together, so the result has
     /// the annex of every agreement that the caller has read before.
     pub(super) async fn read(node: &dyn NodePort) -> Result<Annexes, ApiError> {
+        Annexes::read_with(node, Consistency::Local).await
+    }
+
+    /// Reads all annexes with a chosen consistency.
+    pub(super) async fn read_with(
+        node: &dyn NodePort,
+        consistency: Consistency,
+    ) -> Result<Annexes, ApiError> {
         let mut by_id = BTreeMap::new();
         let mut after = Vec::new();
         loop {
             let args = cbor::encode(&ListQuery { after, limit: PAGE_SIZE });
             let query = QueryCall { contract: CONTRACT.into(), method: Annex::QUERY.into(), args };
-            let answer = match node.query(query, Consistency::Local).await {
+            let answer = match node.query(query, consistency).await {
                 Err(error) if error.code == "unknown-method" => return Ok(Annexes::default()),
                 answer => answer?,
             };

@@ -13,7 +13,7 @@ use std::{
 
 use axum::{Json, extract::State};
 use precinto_member::clock::now_ms;
-use precinto_ports::{NodePort, OfficerCall, codes};
+use precinto_ports::{Consistency, NodePort, OfficerCall, codes};
 use precinto_protocol::{
     agreements::{
         Agreement, AgreementPage, AgreementQuery, Asked, CONTRACT, Change, Grant, ListQuery,
@@ -139,7 +139,8 @@ async fn annex_signature(
     digest: &str,
 ) -> Result<OfficerCall, ApiError> {
     let annex = hash("annex", digest).map_err(FieldError::into_parameter_error)?;
-    let annexes = Annexes::read(node).await?;
+    // A partner may have proposed the agreement a moment ago, at another node.
+    let annexes = Annexes::read_with(node, Consistency::Linearizable).await?;
     if annexes.digest(&id) != Some(annex) {
         let detail = format!("this node knows no agreement {id:?} with the quoted annex");
         return Err(ApiError::new(codes::ANNEX_NOT_QUOTED, detail));
