@@ -119,6 +119,7 @@ function DecisionDialog({
         ]}
       />
       <p>{t(`confirm.${decision}`)}</p>
+      {decision === "approve" && proposal.action === "annul" && <p>{t("neverValid")}</p>}
     </FormDialog>
   );
 }
