@@ -72,7 +72,7 @@ pub const SETTINGS: &[Setting] = &[
     with_default("exchange.member_mib_per_hour", "32768", "Maximum MiB of records, including files, that the nodes of one other member may fetch per hour."),
     with_default("log.format", "\"text\"", "Log format: readable lines (\"text\") or one JSON object per line (\"json\").\nThe option --log-format overrides this setting."),
     with_default("log.level", "\"info,libp2p=warn,yamux=warn\"", "Log filter: a level (error, warn, info, debug, trace), or levels by module.\nThe environment variable PRECINTO_LOG overrides this setting."),
-    with_default("cut_off.max_age_seconds", "0", "How long after the loss of the quorum a check may still succeed, in seconds. Later answers are marked\nas stale, and --check fails unless the caller accepts their age."),
+    with_default("cut_off.max_age_seconds", "0", "How long after a cut-off a check may still succeed, in seconds. Later answers are marked\nas stale, and --check fails unless the caller accepts their age."),
     with_default("backup.max_age_hours", "48", "Age of the last good backup at which the node lists the problem backup-overdue, in hours; 0 for never."),
     with_default("disk.reserve_mib", "256", "Free space to reserve on each disk that the node writes to, in MiB; with less, the node refuses writes.\nThe file `ballast` holds a quarter of the reserve, for writes in progress."),
     with_default("tlog.open", "false", "Whether anyone may read the log under /tlog/ without an account: checkpoints, hashes and every\nstatement. These reads are not recorded in the audit trail."),
