@@ -9,7 +9,8 @@ use std::{sync::Arc, time::Duration};
 use minicbor::{Decode, Encode};
 use precinto_consensus::Status;
 use precinto_execution::{
-    Admission, AdmissionError, KeyCache, Registry, ViewError, precheck, precheck_decoded,
+    Admission, AdmissionError, CheckedView, KeyCache, Registry, ViewError, precheck,
+    precheck_decoded,
 };
 use precinto_protocol::{
     hash::Hash,
@@ -23,6 +24,7 @@ use precinto_storage::{LedgerView, StorageError};
 use crate::{
     LedgerCell, StatePort,
     pending::{AcceptedTransaction, LimitReached, Pending},
+    provable::Provable,
     rate_limit::{RateLimiter, RateLimits},
 };
 
@@ -113,6 +115,7 @@ pub struct Intake {
     node: NodeId,
     channel: Hash,
     ledger: LedgerCell,
+    provable: Provable,
     keys: Arc<KeyCache>,
     pending: Arc<Pending>,
     limiter: RateLimiter,
@@ -123,11 +126,11 @@ impl Intake {
     pub fn new(
         node: NodeId,
         channel: Hash,
-        ledger: LedgerCell,
+        (ledger, provable): (LedgerCell, Provable),
         keys: Arc<KeyCache>,
         pending: Arc<Pending>,
     ) -> Intake {
-        Intake { node, channel, ledger, keys, pending, limiter: RateLimiter::default() }
+        Intake { node, channel, ledger, provable, keys, pending, limiter: RateLimiter::default() }
     }
 
     /// Checks encoded transactions, and records the valid ones as pending. A retry of a known
@@ -137,10 +140,12 @@ impl Intake {
         transactions: Vec<Vec<u8>>,
         now: Now,
     ) -> Vec<Result<TransactionId, IntakeError>> {
-        let ledger = self.ledger.get();
-        let ledger_time_ms = ledger.head().map_or(0, |head| head.block.time_ms);
+        let version = self.provable.newest().expect("an opened ledger has a version");
+        let ledger_time_ms = version.block.time_ms;
         let time_ms = now.wall_ms.max(ledger_time_ms + 1);
-        let state = StatePort(ledger.view());
+        let stored = StatePort(version.view.clone());
+        // The state tree shows that a transaction is new without a read of the store.
+        let state = CheckedView { trie: &version.trie, view: &stored };
         let admission = Admission::new(&state, &self.keys, self.channel, time_ms);
         let registry = Registry::new(&state);
         let admission_and_limits =

@@ -53,8 +53,8 @@ impl<const BITS: usize> Multiples<BITS> {
         Multiples(points)
     }
 
-    /// Adds `[scalar]P` to `sum`.
-    fn add_to(&self, sum: &mut EdwardsPoint, scalar: &Scalar) {
+    /// Appends the terms whose [`sum`] is `[scalar]P`.
+    fn add_terms(&self, terms: &mut Vec<Term>, scalar: &Scalar) {
         let byte = |index: usize| scalar.as_bytes().get(index).map_or(0, |b| usize::from(*b));
         let radix = 1 << BITS;
         let mut carry = 0;
@@ -65,13 +65,24 @@ impl<const BITS: usize> Multiples<BITS> {
             let digit = window % radix + carry;
             // A digit in the upper half counts as `digit - radix`, and carries one into the next.
             carry = usize::from(digit > Self::COLUMNS);
-            match (digit % radix, carry) {
-                (0, _) => {}
-                (_, 0) => *sum += &row[digit - 1],
-                _ => *sum -= &row[radix - digit - 1],
+            let magnitude = if carry == 1 { radix - digit } else { digit };
+            if magnitude > 0 {
+                terms.push(Term { is_negative: carry == 1, point: row[magnitude - 1] });
             }
         }
     }
+}
+
+/// A copy of a table's point. The tables seldom stay in the processor's cache, and copying all
+/// points before the first addition lets their loads overlap.
+struct Term {
+    is_negative: bool,
+    point: EdwardsPoint,
+}
+
+fn sum(terms: &[Term]) -> EdwardsPoint {
+    let add = |sum, it: &Term| if it.is_negative { sum - it.point } else { sum + it.point };
+    terms.iter().fold(EdwardsPoint::default(), add)
 }
 
 /// A public key A with the multiples of -A.
@@ -89,20 +100,31 @@ impl KeyTable {
         KeyTable { key, negated: Multiples::new(-point) }
     }
 
-    /// Verifies with the strict Ed25519 rules. The key A needs no check here, because [`PublicKey`]
+    /// Returns the point whose encoding must be the signature's R, or `None` if the signature
+    /// already breaks a strict Ed25519 rule. The key A needs no check here, because [`PublicKey`]
     /// refuses a weak key when it is parsed.
-    fn verify(&self, message: &[u8], signature: &Signature) -> bool {
+    fn expected_r(&self, message: &[u8], signature: &Signature) -> Option<EdwardsPoint> {
         let (r, s) = signature.split_at(32);
         let s = s.try_into().expect("a signature has two halves of 32 bytes");
-        let Some(s) = Scalar::from_canonical_bytes(s).into_option() else { return false };
+        let s = Scalar::from_canonical_bytes(s).into_option()?;
         let hash = Sha512::new().chain_update(r).chain_update(self.key).chain_update(message);
         let k = Scalar::from_bytes_mod_order_wide(&hash.finalize().into());
-        let mut point = EdwardsPoint::default();
-        BASE.add_to(&mut point, &s);
-        self.negated.add_to(&mut point, &k);
-        // Compression is canonical, so equal bytes also show that R is a canonical point.
-        point.compress().as_bytes() == r && !point.is_small_order()
+        let mut terms = Vec::with_capacity(Multiples::<8>::ROWS + Multiples::<7>::ROWS);
+        BASE.add_terms(&mut terms, &s);
+        self.negated.add_terms(&mut terms, &k);
+        let point = sum(&terms);
+        (!point.is_small_order()).then_some(point)
     }
+}
+
+/// A signature to verify.
+pub struct SignedMessage {
+    /// The signer's key.
+    pub key: PublicKey,
+    /// The signed bytes.
+    pub message: Vec<u8>,
+    /// The signature.
+    pub signature: Signature,
 }
 
 /// A key's table, built at its first use and outside the lock of [`KeyTables`].
@@ -113,13 +135,30 @@ type Slot = Arc<OnceLock<KeyTable>>;
 pub(crate) struct KeyTables(Mutex<Usage>);
 
 impl KeyTables {
-    /// Returns the same result as [`PublicKey::verify`], using the key's table if it has one.
-    pub(crate) fn verify(&self, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
-        let slot = self.0.lock().record_use(key.to_bytes());
-        match slot {
-            Some(slot) => slot.get_or_init(|| KeyTable::new(key)).verify(message, signature),
-            None => key.verify(message, signature),
+    /// Returns the result of [`PublicKey::verify`] for each signature, using the key's table if it
+    /// has one. The signatures share only a field inversion, so no result depends on another.
+    pub(crate) fn verify_all(&self, signed: &[SignedMessage]) -> Vec<bool> {
+        let mut results = vec![false; signed.len()];
+        let mut indices = Vec::new();
+        let mut points = Vec::new();
+        for (index, SignedMessage { key, message, signature }) in signed.iter().enumerate() {
+            let Some(slot) = self.0.lock().record_use(key.to_bytes()) else {
+                results[index] = key.verify(message, signature);
+                continue;
+            };
+            let table = slot.get_or_init(|| KeyTable::new(key));
+            if let Some(point) = table.expected_r(message, signature) {
+                indices.push(index);
+                points.push(point);
+            }
         }
+        if !points.is_empty() {
+            // Compression is canonical, so equal bytes also show that R is a canonical point.
+            for (index, r) in indices.into_iter().zip(EdwardsPoint::compress_batch_alloc(&points)) {
+                results[index] = r.as_bytes()[..] == signed[index].signature[..32];
+            }
+        }
+        results
     }
 }
 
@@ -166,6 +205,21 @@ mod tests {
 
     use super::*;
 
+    impl KeyTables {
+        fn verify(&self, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
+            let signed =
+                SignedMessage { key: *key, message: message.into(), signature: *signature };
+            self.verify_all(&[signed])[0]
+        }
+    }
+
+    /// Returns tables that use a table for `key` from the first verification on.
+    fn with_table(key: &PublicKey) -> KeyTables {
+        let tables = KeyTables::default();
+        tables.0.lock().slots.insert(key.to_bytes(), Slot::default());
+        tables
+    }
+
     fn scalar(parts: &[&[u8]]) -> Scalar {
         Scalar::from_bytes_mod_order_wide(&Sha512::digest(parts.concat()).into())
     }
@@ -184,13 +238,17 @@ mod tests {
 
     /// Returns whether the signature is valid, after asserting that both verifiers agree.
     fn verify_both_ways(
-        table: &KeyTable,
+        table: &KeyTables,
         key: &PublicKey,
         message: &[u8],
         signature: &Signature,
     ) -> bool {
         let expected = key.verify(message, signature);
-        assert_eq!(table.verify(message, signature), expected, "{key:?} {message:?} {signature:?}");
+        assert_eq!(
+            table.verify(key, message, signature),
+            expected,
+            "{key:?} {message:?} {signature:?}"
+        );
         expected
     }
 
@@ -205,10 +263,10 @@ mod tests {
             Scalar::from_bytes_mod_order(bytes)
         });
         for factor in repeated.chain([Scalar::ONE, -Scalar::ONE]) {
-            let mut sums = [EdwardsPoint::default(); 2];
-            table_7_bits.add_to(&mut sums[0], &factor);
-            table_8_bits.add_to(&mut sums[1], &factor);
-            assert_eq!(sums, [point * factor; 2], "{factor:?}");
+            let mut terms = [Vec::new(), Vec::new()];
+            table_7_bits.add_terms(&mut terms[0], &factor);
+            table_8_bits.add_terms(&mut terms[1], &factor);
+            assert_eq!(terms.map(|it| sum(&it)), [point * factor; 2], "{factor:?}");
         }
         let bytes =
             (MAX_TABLES * table_7_bits.0.len() + table_8_bits.0.len()) * size_of::<EdwardsPoint>();
@@ -219,12 +277,12 @@ mod tests {
     fn honest_signatures_pass_and_corrupted_ones_fail() {
         let signer = SigningKey::from_seed(&[1; 32]);
         let key = signer.public();
-        let table = KeyTable::new(&signer.public());
+        let table = with_table(&signer.public());
         for bit in 0..512 {
             let message = vec![7; bit];
             let mut signature = signer.sign(&message);
             assert!(verify_both_ways(&table, &key, &message, &signature));
-            assert!(!table.verify(b"another", &signature));
+            assert!(!table.verify(&key, b"another", &signature));
             signature[bit / 8] ^= 1 << (bit % 8);
             assert!(!verify_both_ways(&table, &key, &message, &signature));
         }
@@ -242,7 +300,7 @@ mod tests {
             carry = sum >> 8;
         }
         let key = signer.public();
-        assert!(!verify_both_ways(&KeyTable::new(&key), &key, b"message", &signature));
+        assert!(!verify_both_ways(&with_table(&key), &key, b"message", &signature));
     }
 
     #[test]
@@ -251,7 +309,7 @@ mod tests {
         let nonce = scalar(&[b"nonce"]);
         for torsion in EIGHT_TORSION {
             let key = key(secret, torsion);
-            let table = KeyTable::new(&key);
+            let table = with_table(&key);
             let mut valid = 0;
             for (message, torsion) in (0..64).zip(EIGHT_TORSION.iter().cycle()) {
                 let r = (EdwardsPoint::mul_base(&nonce) + torsion).compress().to_bytes();
@@ -267,7 +325,7 @@ mod tests {
     fn an_r_of_small_order_fails_in_every_encoding() {
         let secret = scalar(&[b"secret"]);
         let key = key(secret, EIGHT_TORSION[1]);
-        let table = KeyTable::new(&key);
+        let table = with_table(&key);
         // y = p and y = p + 1 are non-canonical encodings of y = 0 and y = 1.
         let unreduced = [0xed, 0xee].map(|low| {
             let mut y = [0xff; 32];

@@ -61,15 +61,17 @@ mod view;
 pub use admission::{Admission, AdmissionError};
 pub use effects::{BlockEffects, EmittedEvent, GenesisEffects, ItemResult, LogNode, StateWrites};
 pub use fatal::Fatal;
+pub use key_tables::SignedMessage;
 pub use ledger::{Ledger, PersistedLedger, Tip};
 pub use overlay::RecordLogAppend;
 pub use parts::{BuildParts, BuiltPart, TreePart, build_sequentially};
 pub use precheck::{
-    KeyCache, MAX_CACHED_KEYS, PrecheckedItem, PreparedBlock, precheck, precheck_decoded,
+    KeyCache, MAX_CACHED_KEYS, PrecheckedItem, PreparedBlock, precheck, precheck_all,
+    precheck_decoded,
 };
 pub use query::{Queries, Query, QueryAt, QueryError};
 pub use registry::Registry;
 pub use root::{VerifiedStatement, verify_root_statement};
 pub use runtime::{CodeSource, Runtime};
 pub use simulation::{SimulatedTransaction, Simulation, SimulationError};
-pub use view::{StateView, ViewError};
+pub use view::{CheckedView, StateView, ViewError};

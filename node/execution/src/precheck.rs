@@ -19,10 +19,10 @@ use precinto_protocol::{
     identity::KeyId,
     keys::{PublicKey, Signature, SigningKey},
     statement::Statement,
-    transaction::{Transaction, TransactionError, TransactionId, endorsement_digest},
+    transaction::{Endorsement, Transaction, TransactionError, TransactionId, endorsement_digest},
 };
 
-use crate::key_tables::KeyTables;
+use crate::key_tables::{KeyTables, SignedMessage};
 
 /// Maximum number of cached parsed keys. At about 250 bytes each, they take 4 MB. The limit exceeds
 /// the number of identities that sign at the same time in any network.
@@ -92,47 +92,95 @@ impl KeyCache {
     /// Returns the same result as [`PublicKey::verify`], but faster for a frequently used key or
     /// for a valid signature that was checked recently.
     pub fn verify(&self, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
-        let digest = message_digest(key, message, signature);
-        self.check_once(digest, || Some(self.tables.verify(key, message, signature))) == Some(true)
+        let signed = SignedMessage { key: *key, message: message.into(), signature: *signature };
+        self.verify_all([signed])[0]
+    }
+
+    /// Like [`KeyCache::verify`] for each signature, but faster than separate calls.
+    pub fn verify_all(&self, signed: impl IntoIterator<Item = SignedMessage>) -> Vec<bool> {
+        let mut checks = Checks::new(self);
+        for it in signed {
+            checks.add(message_digest(&it.key, &it.message, &it.signature), || Some(it));
+        }
+        checks.finish().into_iter().map(|it| it == Some(true)).collect()
     }
 
     /// Signs with this node's own key, and remembers the signature as valid.
     pub fn sign(&self, key: &SigningKey, message: &[u8]) -> Signature {
         let signature = key.sign(message);
-        self.check_once(message_digest(&key.public(), message, &signature), || Some(true));
+        self.valid_signatures.lock().insert(message_digest(&key.public(), message, &signature));
         signature
     }
+}
 
-    /// Returns whether the author signed the statement with this id. Returns `None` if the
-    /// signature is not cached and `key` does not return the author's key.
-    fn verify_author(
-        &self,
+/// Collects signatures, and verifies together those that are not cached as valid.
+struct Checks<'a> {
+    keys: &'a KeyCache,
+    /// The result of each signature; `None` if it is open, or if its key is unknown.
+    results: Vec<Option<bool>>,
+    open: Vec<SignedMessage>,
+    /// For each open signature, its index in `results` and its digest.
+    places: Vec<(usize, Hash)>,
+}
+
+impl<'a> Checks<'a> {
+    fn new(keys: &'a KeyCache) -> Checks<'a> {
+        Checks { keys, results: Vec::new(), open: Vec::new(), places: Vec::new() }
+    }
+
+    /// Adds the signature with this digest. Calls `signed` unless the signature is cached as valid.
+    fn add(&mut self, digest: Hash, signed: impl FnOnce() -> Option<SignedMessage>) {
+        let is_known = self.keys.valid_signatures.lock().contains(&digest);
+        if !is_known && let Some(signed) = signed() {
+            self.open.push(signed);
+            self.places.push((self.results.len(), digest));
+        }
+        self.results.push(is_known.then_some(true));
+    }
+
+    /// Adds the author's signature of the statement with this id. `key` returns the author's key.
+    fn add_author(
+        &mut self,
         statement: &Statement,
         id: &TransactionId,
         key: impl FnOnce() -> Option<PublicKey>,
-    ) -> Option<bool> {
+    ) {
         // The transaction id is already a hash over the key id and the signed message. The cache's
         // digest therefore uses the id, which avoids hashing the statement again.
-        let digest = sha256(&[b"s", id.0.as_bytes(), statement.signature()]);
-        self.check_once(digest, || {
-            let key = key()?;
-            Some(statement.verify_with(&key.to_bytes(), &|_, message, signature| {
-                self.tables.verify(&key, message, signature)
-            }))
-        })
+        let signature = *statement.signature();
+        self.add(sha256(&[b"s", id.0.as_bytes(), &signature]), || {
+            Some(SignedMessage { key: key()?, message: statement.signed_bytes(), signature })
+        });
     }
 
-    /// Runs `check` unless the signature with this digest is cached as valid. Caches a valid
-    /// signature.
-    fn check_once(&self, digest: Hash, check: impl FnOnce() -> Option<bool>) -> Option<bool> {
-        if self.valid_signatures.lock().contains(&digest) {
-            return Some(true);
+    /// Adds the author's signature, and then those of the endorsers.
+    fn add_transaction(&mut self, id: &TransactionId, transaction: &Transaction) {
+        let keys = self.keys;
+        let statement = &transaction.statement;
+        self.add_author(statement, id, || keys.get(&statement.key_id()));
+        for Endorsement { key_id, signature } in &transaction.endorsements {
+            let Some(key) = keys.get(key_id) else {
+                self.results.push(None);
+                continue;
+            };
+            let digest = endorsement_digest(id, statement.call().contract_version);
+            let message = digest.as_bytes();
+            self.add(message_digest(&key, message, signature), || {
+                Some(SignedMessage { key, message: message.into(), signature: *signature })
+            });
         }
-        let valid = check()?;
-        if valid {
-            self.valid_signatures.lock().insert(digest);
+    }
+
+    /// Returns the results in the order of addition, and caches the valid signatures.
+    fn finish(mut self) -> Vec<Option<bool>> {
+        let verdicts = self.keys.tables.verify_all(&self.open);
+        for ((index, digest), is_valid) in self.places.into_iter().zip(verdicts) {
+            self.results[index] = Some(is_valid);
+            if is_valid {
+                self.keys.valid_signatures.lock().insert(digest);
+            }
         }
-        Some(valid)
+        self.results
     }
 }
 
@@ -167,9 +215,24 @@ pub(crate) struct CheckedTransaction {
 /// cached as valid. The result does not depend on the state, so this function may run on any thread
 /// at any time before the block is executed.
 pub fn precheck(item: &[u8], keys: &KeyCache) -> PrecheckedItem {
-    let content = Transaction::decode(item)
-        .map(|transaction| CheckedTransaction::new(transaction.id(), transaction, keys));
-    PrecheckedItem { content }
+    precheck_all([item], keys).pop().expect("every item has a result")
+}
+
+/// Like [`precheck`] for each item, but faster than separate calls.
+pub fn precheck_all<'a>(
+    items: impl IntoIterator<Item = &'a [u8]>,
+    keys: &KeyCache,
+) -> Vec<PrecheckedItem> {
+    let decode = |item| Transaction::decode(item).map(|it| (it.id(), it));
+    let decoded = Vec::from_iter(items.into_iter().map(decode));
+    let mut checks = Checks::new(keys);
+    for (id, transaction) in decoded.iter().flatten() {
+        checks.add_transaction(id, transaction);
+    }
+    let mut results = checks.finish().into_iter();
+    let mut with_results =
+        |(id, transaction)| CheckedTransaction::new(id, transaction, &mut results);
+    decoded.into_iter().map(|it| PrecheckedItem { content: it.map(&mut with_results) }).collect()
 }
 
 /// Like [`precheck`], for a caller that has already decoded `item`.
@@ -184,24 +247,21 @@ pub fn precheck_decoded(
     keys: &KeyCache,
 ) -> PrecheckedItem {
     debug_assert!(transaction.encode() == item && transaction.id() == id);
-    PrecheckedItem { content: Ok(CheckedTransaction::new(id, transaction, keys)) }
+    let mut checks = Checks::new(keys);
+    checks.add_transaction(&id, &transaction);
+    let mut results = checks.finish().into_iter();
+    PrecheckedItem { content: Ok(CheckedTransaction::new(id, transaction, &mut results)) }
 }
 
 impl CheckedTransaction {
-    /// Checks the signatures whose keys are in `keys`.
-    fn new(id: TransactionId, transaction: Transaction, keys: &KeyCache) -> CheckedTransaction {
-        let statement = &transaction.statement;
-        let author_signature_valid =
-            keys.verify_author(statement, &id, || keys.get(&statement.key_id()));
-        let digest = || endorsement_digest(&id, statement.call().contract_version);
-        let endorsements_valid = transaction
-            .endorsements
-            .iter()
-            .map(|endorsement| {
-                let key = keys.get(&endorsement.key_id)?;
-                Some(keys.verify(&key, digest().as_bytes(), &endorsement.signature))
-            })
-            .collect();
+    /// Takes the results that [`Checks::add_transaction`] has added for this transaction.
+    fn new(
+        id: TransactionId,
+        transaction: Transaction,
+        results: &mut impl Iterator<Item = Option<bool>>,
+    ) -> CheckedTransaction {
+        let author_signature_valid = results.next().expect("the author's signature has a result");
+        let endorsements_valid = results.take(transaction.endorsements.len()).collect();
         CheckedTransaction { id, transaction, author_signature_valid, endorsements_valid }
     }
 
@@ -211,7 +271,9 @@ impl CheckedTransaction {
         let statement = &self.transaction.statement;
         self.author_signature_valid.unwrap_or_else(|| {
             let key = || keys.resolve(&statement.key_id(), public_key);
-            keys.verify_author(statement, &self.id, key) == Some(true)
+            let mut checks = Checks::new(keys);
+            checks.add_author(statement, &self.id, key);
+            checks.finish() == [Some(true)]
         })
     }
 
@@ -239,9 +301,9 @@ pub struct PreparedBlock {
 impl PreparedBlock {
     /// Prechecks every item on this thread.
     pub fn new(block: Block, keys: &KeyCache) -> PreparedBlock {
-        let precheck_all =
-            |items: &[ByteVec]| items.iter().map(|item| precheck(item, keys)).collect();
-        PreparedBlock::prechecked_by(block, precheck_all)
+        PreparedBlock::prechecked_by(block, |items| {
+            precheck_all(items.iter().map(|it| it.as_slice()), keys)
+        })
     }
 
     /// Prechecks the block's items with `check`, which may use several threads. `check` must return
@@ -267,7 +329,7 @@ impl PreparedBlock {
 
 #[cfg(test)]
 mod tests {
-    use precinto_protocol::{statement::Call, transaction::Endorsement};
+    use precinto_protocol::statement::Call;
 
     use super::*;
 
@@ -348,6 +410,40 @@ mod tests {
             }
         }
         assert_eq!(precheck(&[0x80], &keys).transaction(), None);
+    }
+
+    #[test]
+    fn each_item_of_a_batch_gets_its_own_results() {
+        let [author, endorser, unknown, other_unknown] =
+            [1, 2, 3, 4].map(|seed| SigningKey::from_seed(&[seed; 32]));
+        let keys = KeyCache::new();
+        for key in [&author, &endorser] {
+            keys.resolve(&key.key_id(), &key.public().to_bytes());
+        }
+        let mut items = Vec::new();
+        let mut expected = Vec::new();
+        // The keys get their tables in the middle of the batch.
+        for nonce in 0..90 {
+            let mut bytes = item(if nonce % 7 == 0 { &unknown } else { &author }, nonce);
+            let last = bytes.len() - 4;
+            bytes[last] ^= u8::from(nonce % 5 == 0);
+            let mut transaction = Transaction::decode(&bytes).unwrap();
+            let signer = if nonce % 4 == 0 { &other_unknown } else { &endorser };
+            let digest = endorsement_digest(&transaction.id(), 1 + u32::from(nonce % 3 == 0));
+            let signature = signer.sign(digest.as_bytes());
+            transaction.endorsements.push(Endorsement { key_id: signer.key_id(), signature });
+            items.extend([transaction.encode(), vec![0x80]]);
+            let is_signed = (nonce % 7 != 0).then_some(nonce % 5 != 0);
+            let is_endorsed = (nonce % 4 != 0).then_some(nonce % 3 != 0);
+            expected.extend([Some((is_signed, vec![is_endorsed])), None]);
+        }
+        for round in ["verified", "cached"] {
+            let checked = precheck_all(items.iter().map(Vec::as_slice), &keys).into_iter();
+            let results = checked.map(|it| {
+                it.content.ok().map(|it| (it.author_signature_valid, it.endorsements_valid))
+            });
+            assert_eq!(Vec::from_iter(results), expected, "{round}");
+        }
     }
 
     #[test]

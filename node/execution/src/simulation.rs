@@ -16,7 +16,7 @@ use precinto_vm::Failure;
 use crate::{
     AdmissionError, Fatal,
     admission::require_admitted,
-    precheck::{KeyCache, precheck},
+    precheck::{KeyCache, PrecheckedItem},
     query::QueryAt,
     runtime::{ContractCall, Runtime},
     validator::{AdmittedItem, BlockParameters, Validator, signer},
@@ -71,7 +71,6 @@ pub struct Simulation<'a> {
     /// The height and ledger time that the next block would have.
     next_block: QueryAt,
     state: &'a dyn StateView,
-    keys: &'a KeyCache,
     runtime: &'a Runtime,
     validator: Validator<'a>,
 }
@@ -95,22 +94,20 @@ impl<'a> Simulation<'a> {
             channel,
             next_block,
             state,
-            keys,
             runtime,
             validator: Validator::new(parameters, keys),
         })
     }
 
-    /// Checks an encoded transaction as admission does, except that endorsements may be missing.
+    /// Checks a transaction as admission does, except that endorsements may be missing.
     /// Then calls the contract with the signers so far.
     ///
     /// # Errors
     /// See [`SimulationError`].
-    pub fn run(&mut self, bytes: &[u8]) -> Result<SimulatedTransaction, SimulationError> {
-        let item = precheck(bytes, self.keys);
-        let verdict = self.validator.validate_without_policy(&item, self.state)?;
+    pub fn run(&mut self, item: &PrecheckedItem) -> Result<SimulatedTransaction, SimulationError> {
+        let verdict = self.validator.validate_without_policy(item, self.state)?;
         let AdmittedItem { item, signers, contract, policy, root_statement } =
-            require_admitted(verdict, &item)?;
+            require_admitted(verdict, item)?;
         let policy = (*policy).clone();
         // Nodes execute a root statement natively, so there is no contract call to simulate.
         if root_statement.is_some() {
@@ -143,10 +140,12 @@ impl<'a> Simulation<'a> {
     ///
     /// # Errors
     /// See [`SimulationError`].
-    pub fn check(&mut self, bytes: &[u8]) -> Result<SimulatedTransaction, SimulationError> {
-        let item = precheck(bytes, self.keys);
-        let verdict = self.validator.validate_without_policy(&item, self.state)?;
-        let AdmittedItem { item, signers, policy, .. } = require_admitted(verdict, &item)?;
+    pub fn check(
+        &mut self,
+        item: &PrecheckedItem,
+    ) -> Result<SimulatedTransaction, SimulationError> {
+        let verdict = self.validator.validate_without_policy(item, self.state)?;
+        let AdmittedItem { item, signers, policy, .. } = require_admitted(verdict, item)?;
         Ok(SimulatedTransaction {
             transaction: item.transaction.clone(),
             signers,

@@ -55,9 +55,11 @@ pub trait StateView {
 /// Two things are not checked: single record log entries, which would need the log's inner nodes,
 /// and the completeness of a scan. If the store returns wrong data in these cases, this node
 /// computes a different root from the other nodes.
-pub(crate) struct CheckedView<'a> {
-    pub(crate) trie: &'a Trie,
-    pub(crate) view: &'a dyn StateView,
+pub struct CheckedView<'a> {
+    /// The state tree.
+    pub trie: &'a Trie,
+    /// The stored state, at the height of the tree.
+    pub view: &'a dyn StateView,
 }
 
 impl CheckedView<'_> {

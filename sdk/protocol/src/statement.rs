@@ -125,7 +125,9 @@ impl Statement {
         check(key, &self.signed_bytes(), &self.signature)
     }
 
-    fn signed_bytes(&self) -> Vec<u8> {
+    /// Returns the bytes that the author has signed.
+    #[doc(hidden)]
+    pub fn signed_bytes(&self) -> Vec<u8> {
         sig_structure(&self.protected, &self.payload)
     }
 

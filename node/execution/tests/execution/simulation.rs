@@ -16,7 +16,9 @@ fn with_simulation<T>(chain: &Chain, run: impl FnOnce(Simulation<'_>) -> T) -> T
 }
 
 fn simulated(chain: &Chain, item: &[u8]) -> Result<SimulatedTransaction, SimulationError> {
-    with_simulation(chain, |mut simulation| simulation.run(item))
+    with_simulation(chain, |mut simulation| {
+        simulation.run(&precinto_execution::precheck(item, &chain.keys))
+    })
 }
 
 #[test]

@@ -450,6 +450,7 @@ impl Shared {
         Simulator {
             channel: self.origin.channel,
             ledger: self.ledger.clone(),
+            provable: self.provable.clone(),
             tools: self.host.tools.clone(),
         }
     }
@@ -475,7 +476,7 @@ impl Shared {
         let intake = Intake::new(
             self.node.id,
             self.origin.channel,
-            self.ledger.clone(),
+            (self.ledger.clone(), self.provable.clone()),
             self.host.tools.keys.clone(),
             self.pending.clone(),
         );

@@ -45,6 +45,7 @@ impl StateKey {
     /// # Errors
     /// [`StateKeyError::TooLong`].
     pub fn component(mut self, component: &[u8]) -> Result<StateKey, StateKeyError> {
+        self.0.reserve(component.len() + 2);
         escape_component(component, &mut self.0);
         if self.0.len() > MAX_STATE_KEY_BYTES {
             return Err(StateKeyError::TooLong);

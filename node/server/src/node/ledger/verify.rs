@@ -10,7 +10,7 @@ use std::{
 use minicbor::bytes::ByteVec;
 use precinto_consensus::Committed;
 use precinto_core::apply;
-use precinto_execution::{KeyCache, PrecheckedItem, PreparedBlock, precheck};
+use precinto_execution::{KeyCache, PrecheckedItem, PreparedBlock};
 use precinto_protocol::block::{Block, BlockError};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
@@ -74,7 +74,7 @@ pub fn prepare_for_replay(bytes: &[u8], keys: &KeyCache) -> Result<PreparedBlock
 /// the others on [`HELPERS`].
 fn precheck_in_parallel(items: &[ByteVec], keys: &KeyCache) -> Vec<PrecheckedItem> {
     let precheck_all = |items: &[ByteVec]| -> Vec<PrecheckedItem> {
-        items.iter().map(|item| precheck(item, keys)).collect()
+        precinto_execution::precheck_all(items.iter().map(|it| it.as_slice()), keys)
     };
     let threads = (items.len() / ITEMS_PER_THREAD).min(HELPERS.current_num_threads() + 1);
     if threads < 2 {

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use precinto_execution::{KeyCache, SimulatedTransaction};
+use precinto_execution::{KeyCache, SignedMessage, SimulatedTransaction};
 use precinto_protocol::{
     call::Signer,
     identity::{MemberId, NodeId},
@@ -165,9 +165,13 @@ impl Collection {
         else {
             return;
         };
-        let Candidate { signer, key, .. } = self.candidates.remove(index);
+        let signed = match &reply {
+            Reply::Endorsed(endorsement) => self.signed_message(node, endorsement),
+            _ => None,
+        };
+        let Candidate { signer, .. } = self.candidates.remove(index);
         match reply {
-            Reply::Endorsed(endorsement) if self.is_valid(&endorsement, &key, keys) => {
+            Reply::Endorsed(endorsement) if keys.verify_all(signed) == [true] => {
                 self.missing.retain(|missing| missing.member != signer.member);
                 self.collected.push((signer, endorsement));
             }
@@ -184,11 +188,19 @@ impl Collection {
         }
     }
 
-    fn is_valid(&self, endorsement: &Endorsement, key: &PublicKey, keys: &KeyCache) -> bool {
+    /// Returns the signature that must be valid; `None` unless the endorsement names the key of the
+    /// candidate `node`.
+    pub(super) fn signed_message(
+        &self,
+        node: NodeId,
+        endorsement: &Endorsement,
+    ) -> Option<SignedMessage> {
+        let key = self.candidates.iter().find(|it| it.node == node)?.key;
         let statement = &self.simulated.transaction.statement;
         let digest = endorsement_digest(&statement.id(), statement.call().contract_version);
-        endorsement.key_id == key.key_id()
-            && keys.verify(key, digest.as_bytes(), &endorsement.signature)
+        let message = digest.as_bytes().into();
+        let signed = SignedMessage { key, message, signature: endorsement.signature };
+        (endorsement.key_id == key.key_id()).then_some(signed)
     }
 
     /// Records why `member` did not endorse, replacing any earlier reason.

@@ -12,7 +12,10 @@ use std::{
 use futures::{StreamExt, future::join_all, stream};
 use minicbor::bytes::ByteVec;
 use precinto_core::StatePort;
-use precinto_execution::{Registry, SimulatedTransaction, Simulation, SimulationError, ViewError};
+use precinto_execution::{
+    PrecheckedItem, Registry, SimulatedTransaction, Simulation, SimulationError, StateView,
+    ViewError,
+};
 use precinto_network::{NetworkHandle, RequestError, RequestLane};
 use precinto_protocol::{
     cbor,
@@ -88,17 +91,18 @@ type CollectResult = Result<Vec<u8>, CollectError>;
 
 /// A local check of a transaction: either a full simulation, or only the checks that precede the
 /// call.
-type LocalCheck = fn(&mut Simulation<'_>, &[u8]) -> Result<SimulatedTransaction, SimulationError>;
-const FULL_SIMULATION: LocalCheck = |simulation, bytes| match simulation.run(bytes) {
+type LocalCheck =
+    fn(&mut Simulation<'_>, &PrecheckedItem) -> Result<SimulatedTransaction, SimulationError>;
+const FULL_SIMULATION: LocalCheck = |simulation, item| match simulation.run(item) {
     // A policy can have several alternatives (`A or B`). If the transaction's signatures already
     // meet one of them, it needs no endorsement, so ignore the failed simulation. The call may
     // still succeed in its block, after transactions that are now pending.
     Err(rejection @ SimulationError::Rejected(_)) => {
-        simulation.check(bytes).ok().filter(|it| it.policy.is_met_by(&it.signers)).ok_or(rejection)
+        simulation.check(item).ok().filter(|it| it.policy.is_met_by(&it.signers)).ok_or(rejection)
     }
     result => result,
 };
-const PRE_CALL_CHECKS: LocalCheck = |simulation, bytes| simulation.check(bytes);
+const PRE_CALL_CHECKS: LocalCheck = |simulation, item| simulation.check(item);
 
 /// The dependencies of a [`Collector`].
 pub(in crate::node) struct CollectorParts {
@@ -150,11 +154,9 @@ impl Collector {
                     CollectError::Rejected { code: error.code().into(), message: error.to_string() }
                 }
             };
+            let items = simulator.precheck(transactions.iter().map(Vec::as_slice));
             let results = simulator.simulate(|simulation, _| {
-                transactions
-                    .iter()
-                    .map(|bytes| simulation.run(bytes).map(drop).map_err(failure))
-                    .collect()
+                items.iter().map(|item| simulation.run(item).map(drop).map_err(failure)).collect()
             });
             results.unwrap_or_else(|error| {
                 transactions
@@ -253,6 +255,15 @@ impl Collector {
                 .into_iter()
                 .map(|(node, indices)| self.request_endorsements(node, round, indices, &states));
             for (node, replies) in join_all(replies).await {
+                // Verify the signatures together. `add_reply` then finds the valid ones cached.
+                keys.verify_all(replies.iter().filter_map(|(index, reply)| {
+                    match (&states[*index], reply) {
+                        (CollectionState::Collecting(collection), Reply::Endorsed(endorsement)) => {
+                            collection.signed_message(node, endorsement)
+                        }
+                        _ => None,
+                    }
+                }));
                 for (index, reply) in replies {
                     if let CollectionState::Collecting(collection) = &mut states[index] {
                         collection.add_reply(node, reply, keys);
@@ -317,6 +328,9 @@ impl Collector {
         local_check: LocalCheck,
     ) -> Vec<CollectionState> {
         let count = transactions.len();
+        let incomplete = transactions.iter().filter(|(_, lacks_endorsements)| *lacks_endorsements);
+        let incomplete = incomplete.map(|(bytes, _)| bytes.as_slice());
+        let mut items = self.parts.simulator.precheck(incomplete).into_iter();
         let states = self.parts.simulator.simulate(|simulation, state| {
             let nodes = Candidates::read(simulation, state, &self.parts)?;
             let rotation =
@@ -325,7 +339,8 @@ impl Collector {
                 match lacks_endorsements {
                     true => {
                         let rotation = rotation.wrapping_add(index / MAX_TRANSACTIONS);
-                        initial_state(local_check(simulation, &bytes), (&nodes, rotation), bytes)
+                        let item = items.next().expect("each incomplete transaction was checked");
+                        initial_state(local_check(simulation, &item), (&nodes, rotation), bytes)
                     }
                     false => CollectionState::Done(Ok(bytes)),
                 }
@@ -497,7 +512,7 @@ struct Rank {
 impl Candidates {
     fn read(
         simulation: &mut Simulation<'_>,
-        state: &StatePort,
+        state: &dyn StateView,
         parts: &CollectorParts,
     ) -> Result<Candidates, ViewError> {
         let peers = parts.network.peers();

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use minicbor::bytes::ByteVec;
-use precinto_execution::{SimulatedTransaction, Simulation, SimulationError};
+use precinto_execution::{PrecheckedItem, SimulatedTransaction, Simulation, SimulationError};
 use precinto_member::store::Siblings;
 use precinto_protocol::{
     keys::SigningKey,
@@ -114,8 +114,9 @@ impl Endorser {
     }
 
     fn endorse_all(&self, transactions: &[ByteVec]) -> Option<Vec<EndorseReply>> {
+        let items = self.simulator.precheck(transactions.iter().map(|it| it.as_slice()));
         let answers = self.simulator.simulate(|simulation, _| {
-            transactions.iter().map(|bytes| self.endorse(simulation, bytes)).collect::<Option<_>>()
+            items.iter().map(|item| self.endorse(simulation, item)).collect::<Option<_>>()
         });
         answers.unwrap_or_else(|error| {
             tracing::error!(%error, "failed to read the state for endorsement");
@@ -123,8 +124,12 @@ impl Endorser {
         })
     }
 
-    fn endorse(&self, simulation: &mut Simulation<'_>, bytes: &[u8]) -> Option<EndorseReply> {
-        let answer = match simulation.run(bytes) {
+    fn endorse(
+        &self,
+        simulation: &mut Simulation<'_>,
+        item: &PrecheckedItem,
+    ) -> Option<EndorseReply> {
+        let answer = match simulation.run(item) {
             Ok(simulated) => self.sign_unless_refused(&simulated),
             Err(SimulationError::Fatal(error)) => {
                 tracing::error!(%error, "failed to simulate a transaction");

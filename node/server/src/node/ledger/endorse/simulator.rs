@@ -1,7 +1,9 @@
 //! Simulates calls against the current state of the ledger.
 
-use precinto_core::{LedgerCell, StatePort, open::Tools};
-use precinto_execution::{QueryAt, Simulation, ViewError};
+use precinto_core::{LedgerCell, StatePort, open::Tools, provable::Provable};
+use precinto_execution::{
+    CheckedView, PrecheckedItem, QueryAt, Simulation, StateView, ViewError, precheck_all,
+};
 use precinto_protocol::hash::Hash;
 
 use crate::node::health::clock::wall_clock_ms;
@@ -13,6 +15,8 @@ pub(in crate::node) struct Simulator {
     pub channel: Hash,
     /// The ledger.
     pub ledger: LedgerCell,
+    /// The ledger's versions. The newest one's state tree answers reads of absent keys.
+    pub provable: Provable,
     /// The contract engine, and the cache of parsed public keys.
     pub tools: Tools,
 }
@@ -23,16 +27,24 @@ impl Simulator {
         self.ledger.get().head().map_or(0, |head| head.block.height)
     }
 
+    /// Decodes transactions, and checks their signatures. Blocks the thread.
+    pub(super) fn precheck<'a>(
+        &self,
+        transactions: impl Iterator<Item = &'a [u8]>,
+    ) -> Vec<PrecheckedItem> {
+        precheck_all(transactions, &self.tools.keys)
+    }
+
     /// Runs `work` with a simulation of the next block on the current state. Blocks the thread.
     pub(super) fn simulate<T>(
         &self,
-        work: impl FnOnce(&mut Simulation<'_>, &StatePort) -> T,
+        work: impl FnOnce(&mut Simulation<'_>, &dyn StateView) -> T,
     ) -> Result<T, ViewError> {
-        let ledger = self.ledger.get();
-        let (height, time_ms) =
-            ledger.head().map_or((0, 0), |head| (head.block.height, head.block.time_ms));
-        let next_block = QueryAt { height: height + 1, time_ms: wall_clock_ms().max(time_ms + 1) };
-        let state = StatePort(ledger.view());
+        let version = self.provable.newest().expect("an opened ledger has a version");
+        let time_ms = wall_clock_ms().max(version.block.time_ms + 1);
+        let next_block = QueryAt { height: version.block.height + 1, time_ms };
+        let stored = StatePort(version.view.clone());
+        let state = CheckedView { trie: &version.trie, view: &stored };
         let Tools { runtime, keys, .. } = &self.tools;
         let mut simulation = Simulation::new(&state, keys, runtime, self.channel, next_block)?;
         Ok(work(&mut simulation, &state))
