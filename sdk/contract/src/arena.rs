@@ -12,9 +12,9 @@ use core::{
 };
 
 /// Bytes that a call can allocate before the module's memory must grow (which costs fuel per page).
-/// This is twice the size of the largest transaction. The arena therefore has space for the decoded
-/// arguments, and for the values that the contract builds from them to store.
-const ARENA_BYTES: usize = 128 * 1024;
+/// This is enough for an ordinary call. The node clears all of an instance's memory after each
+/// call, so a larger arena would slow down every call.
+const ARENA_BYTES: usize = 32 * 1024;
 
 /// Size of a WASM page, in bytes.
 const PAGE_BYTES: usize = 64 * 1024;
