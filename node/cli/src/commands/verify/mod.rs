@@ -192,6 +192,9 @@ impl Verify {
         let genesis = self.genesis.clone().unwrap_or_else(|| target.genesis_and_keys().0);
         let mut trusted = match &self.trust {
             Some(file) => trust::read(file, &genesis, self.genesis.is_some())?,
+            None if self.genesis.is_none() && matches!(genesis.try_exists(), Ok(false)) => {
+                return Err(trust::missing(&genesis).into());
+            }
             None => TrustFile::from(&read_genesis(&genesis)?),
         };
         let fingerprint = trust::parse(&trusted)?.fingerprint(&trusted.contracts);

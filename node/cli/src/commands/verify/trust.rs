@@ -45,6 +45,17 @@ pub(super) fn unknown_contract(contract: &str) -> Failure {
     Failure::failed("unknown-contract", message, CONTRACT_HINT)
 }
 
+/// Returns the error for a user who has named no keys, and has no genesis at the default path.
+pub(super) fn missing(genesis: &Path) -> Failure {
+    let message = format!(
+        "a proof can only be verified with the network's keys, but there is no trust file, and no {}",
+        genesis.display()
+    );
+    let hint = "ask one of the network's customs administrations for its trust file, and pass it with \
+                --trust FILE. Do not take it from the sender of the proof";
+    Failure::failed("failed", message, hint)
+}
+
 /// Reads a trust file, and compares it with two genesis files: `genesis`, and the one in the trust
 /// file's directory. Fails if either belongs to the same channel but contradicts the trust file. If
 /// the user specified `genesis` (`is_explicit`), also fails if it belongs to another channel.
