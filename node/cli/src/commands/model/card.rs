@@ -273,7 +273,7 @@ pub(super) fn describe_test_cases(evaluation: &Evaluation) -> String {
     let selected = match evaluation.model_selected {
         0 => String::new(),
         count => format!(
-            "A model selected {count} of the next test's controls, so its figures do not apply at the border.\n"
+            "A model selected {count} of the next test's controls, or may have, so its figures do not apply at the border.\n"
         ),
     };
     format!(
@@ -294,17 +294,18 @@ pub(super) fn method_table(evaluation: &Evaluation, budget: u8) -> Table {
     table
 }
 
-/// Describes how recall changes when partners' data is added to the training data. Returns `None`
-/// if there is no local model to compare with.
+/// Describes how the AUC and recall change when partners' data is added to the training data.
+/// Returns `None` if there is no local model to compare with.
 pub(super) fn describe_pooling_gain(evaluation: &Evaluation) -> Option<String> {
     let Estimate { value, low, high } =
         evaluation.gain.as_ref()?.at_percent(BUDGET_PERCENT)?.recall;
     let recall = |method| {
         Some(evaluation.performance_of(method)?.metrics.at_percent(BUDGET_PERCENT)?.recall.value.0)
     };
-    let verdict = if low.0 <= 0.0 && high.0 >= 0.0 { " The difference may be chance." } else { "" };
+    let verdict = if low.0 <= 0.0 && high.0 >= 0.0 { " That change may be chance." } else { "" };
     Some(format!(
-        "Pooling changes recall at {BUDGET_PERCENT} % from {:.3} to {:.3}: {:+.3} ({:+.3} to {:+.3}).{verdict}",
+        "{} Pooling changes recall at {BUDGET_PERCENT} % from {:.3} to {:.3}: {:+.3} ({:+.3} to {:+.3}).{verdict}",
+        super::outcome::describe_pooling(evaluation)?,
         recall(Method::Local)?,
         recall(Method::Pooled)?,
         value.0,

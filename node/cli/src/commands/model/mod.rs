@@ -11,6 +11,7 @@ pub(crate) mod health;
 mod import;
 mod list;
 mod monitor;
+mod outcome;
 mod plots;
 mod register;
 pub(crate) mod registry;

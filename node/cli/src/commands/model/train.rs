@@ -20,6 +20,7 @@ use serde::Deserialize;
 use super::{
     card,
     data::{self, Query, TRAINING_RESULTS},
+    outcome,
     registry::{self, UnregisteredModel},
     report,
     used::UsedModels,
@@ -101,7 +102,11 @@ impl Train {
             card
         } else {
             let registered = model.register(client, &self.name, json).await?;
-            card::print_registered(&registered, json);
+            if json {
+                output::json(&registered);
+            } else {
+                outcome::print(&registered.card);
+            }
             registered.card
         };
         let status = if self.out.is_some() { "not registered" } else { "candidate" };
