@@ -3,7 +3,7 @@
 use crate::{
     irregularity::{Field, Irregularity},
     offender,
-    pattern::{self, ORDINARY_IRREGULAR_PER_MILLE},
+    pattern::{self, ORDINARY_IRREGULAR_PER_MILLE, Pattern},
     rng::Rng,
     world::{
         Operator, World,
@@ -47,6 +47,16 @@ impl<'w> Consignment<'w> {
         rng: &mut Rng,
     ) -> Consignment<'w> {
         let pattern = pattern::select(rng.below(1_000), member, is_second_half);
+        Consignment::draw_for_pattern(world, member, pattern, rng)
+    }
+
+    /// Generates a consignment that belongs to `pattern`, or an ordinary one.
+    pub(crate) fn draw_for_pattern(
+        world: &'w World,
+        member: &'static Country,
+        pattern: Option<&Pattern>,
+        rng: &mut Rng,
+    ) -> Consignment<'w> {
         let from = pattern.and_then(|it| Country::by_code(it.from)).unwrap_or_else(|| {
             let is_export = rng.chance_per_mille(300);
             if is_export { member } else { draw_other_country(&[member], rng) }

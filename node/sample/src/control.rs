@@ -98,16 +98,18 @@ impl<'w> Control<'w> {
             }
             _ => sample.calendar.draw_control_time(declaration.accepted_at, &mut rng),
         };
+        let entered_at = sample.calendar.draw_entry_time(ended_at, &mut rng);
+        let is_replaced = reason == Reason::Model && sample.is_during_operation(entered_at);
         Control {
             number,
             ended_at,
-            entered_at: sample.calendar.draw_entry_time(ended_at, &mut rng),
+            entered_at,
             detected_irregularity: declaration
                 .consignment
                 .irregularity
                 .filter(|it| check.detects(it)),
             declaration,
-            reason,
+            reason: if is_replaced { Reason::RiskRule } else { reason },
             check,
             is_settled: false,
             details_rng: rng,

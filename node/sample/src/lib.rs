@@ -54,6 +54,11 @@
 //! scan that led to the result. The members share the trucks and the vessels. No value says
 //! anything about the risk of a consignment.
 //!
+//! # The demo's operation
+//! [`Sample::operation`] and [`Sample::arrivals`] continue a sample with two days on which 16 % of
+//! the declarations come from exporters of the other members' patterns. Half of those are
+//! irregular. These figures are chosen to show what pooling can do, and are no estimate.
+//!
 //! # Shapes
 //! Plain samples are complete and uniform, but real data is not. [`Sample::with_shapes`] adds the
 //! distortions (*shapes*) below. Their magnitudes are plausible assumptions, not measurements, and
@@ -96,6 +101,7 @@ mod declaration;
 mod document;
 mod irregularity;
 mod offender;
+mod operation;
 mod pattern;
 mod rng;
 mod sample;

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// A group of similar consignments, and the irregularity that some of them have.
-#[derive(Debug)]
+#[derive(Debug, Clone, Copy)]
 pub(crate) struct Pattern {
     name: &'static str,
     /// The only country whose administration sees the pattern; `None` if all members see it.
@@ -144,6 +144,12 @@ pub(crate) fn select(
         is_selected
     });
     pattern.filter(|pattern| is_second_half || !pattern.starts_late)
+}
+
+/// Returns the patterns with a fixed exporter that only other members see.
+pub(crate) fn of_exporters_abroad(member: &Country) -> Vec<Pattern> {
+    let is_abroad = |it: &&Pattern| it.exporter_index.is_some() && !it.is_seen_by(member);
+    PATTERNS.iter().filter(is_abroad).copied().collect()
 }
 
 impl Pattern {

@@ -54,6 +54,7 @@ pub struct Sample {
     /// are in the order of [`Shape::ALL`], without duplicates.
     pub(crate) shapes: Vec<Shape>,
     pub(crate) has_conveyances: bool,
+    pub(crate) has_operation: bool,
 }
 
 impl Sample {
@@ -82,6 +83,7 @@ impl Sample {
             options,
             shapes: Vec::new(),
             has_conveyances: false,
+            has_operation: false,
         })
     }
 

@@ -20,6 +20,8 @@ ADDRESS = new_address()
 RUN = re.search(r"^exec (.*)", (ROOT / "scripts/run.sh").read_text(), re.DOTALL | re.MULTILINE)[1].strip()
 OWN_ADDRESS = f"sed 's/127[.]0[.]0[.]1/{ADDRESS}/'"
 RUNNING = "... The network is running. ..."
+# The README's example prints none of these, not even in the parts that the page omits.
+DOUBT = re.compile(r"warning|note:|too few|hindsight|unknown|cannot|may be|may not", re.IGNORECASE)
 
 pytestmark = [pytest.mark.network, pytest.mark.manual]
 
@@ -57,7 +59,7 @@ def first_run(tmp_path_factory):
 
 @pytest.mark.parametrize(
     ("page", "shows_output", "least"),
-    [("README.md", False, 6), ("docs/TOUR.md", True, 80), ("docs/using/AEO.md", False, 17)],
+    [("README.md", True, 8), ("docs/TOUR.md", True, 80), ("docs/using/AEO.md", False, 17)],
 )
 def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
     # The test starts the network itself.
@@ -68,7 +70,8 @@ def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
     with terminal_in(tmp_path) as terminal:
         terminal.run(f"{RUN} &", RUNNING)
         for command, shown in steps:
-            terminal.run(command.replace("curl ", "curl --fail "), shown if shows_output else None)
+            log = terminal.run(command.replace("curl ", "curl --fail "), shown if shows_output else None)
+            assert page != "README.md" or not DOUBT.search(log.read_text()), log.read_text()
         if page == "README.md":
             # The examples need the README's active model, and an operator that API.md then suspends.
             api_examples.replay(f"http://{ADDRESS}:8702", tmp_path / "network/nodes/2/tokens")
@@ -117,6 +120,11 @@ def use_the_contract(terminal):
         terminal.run(command, None)
     for verb in ("call", "query"):
         terminal.run(f"precinto contract {verb} governance members", "error: ... [built-in-contract] ...")
+
+
+def test_a_verifier_without_keys_is_told_how_to_get_them(tmp_path):
+    with terminal_in(tmp_path) as terminal:
+        terminal.run("precinto verify a.precinto", "error: ... hint: ask ... administrations ... --trust FILE ...")
 
 
 def test_all_code_of_the_pages_for_integrators_is_run_or_listed():

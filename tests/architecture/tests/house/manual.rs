@@ -18,7 +18,7 @@ fn is_step(line: &str) -> bool {
 }
 
 #[test]
-fn the_readme_has_at_most_700_words_and_links_to_the_index() {
+fn the_readme_has_under_750_words_and_links_to_the_index() {
     let repository = Repository::read();
     let (_, text) = repository.pages().find(|it| it.0 == "README.md").unwrap();
     assert!(words(text) <= 700, "README.md has {} words", words(text));

@@ -278,18 +278,12 @@ fn next_steps(genesis: &Genesis, dir: &Path) -> String {
     };
     let executable = std::env::current_exe().map(|path| path.display().to_string());
     let executable = executable.unwrap_or_else(|_| "precinto".into());
-    let sample = sample::member_sample_dir(dir, owner);
-    let analytics = match sample.exists() && has_contract(genesis, model::CONTRACT) {
-        false => String::new(),
-        true => format!(
-            "\n  precinto {dir_option}--at {owner} --account analyst model train --truth {sample}\
-             \n      train a risk model on the pooled results, and compare it with a model without pooling (the gain differs by member)\
-             \n  precinto {dir_option}--at {owner} --account supervisor model activate risk/1\
-             \n      approve the model (four-eyes approval)\
-             \n  precinto {dir_option}--at {owner} score {sample}/declarations.jsonl --top 3\
-             \n      show the three riskiest declarations, with reasons",
-            sample = sample.display()
-        ),
+    let has_example = sample::has_example(dir) && has_contract(genesis, model::CONTRACT);
+    let example = match has_example {
+        true => {
+            "\nThe README's example follows a seizure to the border, a risk model and a proof.\n"
+        }
+        false => "",
     };
     format!(
         "\nThe network is running. In another terminal, try:\n\
@@ -304,9 +298,9 @@ fn next_steps(genesis: &Genesis, dir: &Path) -> String {
          \n      print events as they are committed\
          \n  precinto {dir_option}--at {owner} record find control-result --finding discrepancy\
          \n      find discrepancies in this member's control results and in those that partners share\
-         {analytics}\
          \n  precinto {dir_option}status\
          \n      show all nodes, and how much of the log each node has signed\n\
+         {example}\
          \nPress Ctrl-C to stop the network. After a restart, the network continues with the same ledger."
     )
 }

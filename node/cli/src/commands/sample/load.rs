@@ -2,6 +2,7 @@
 //! concurrently.
 
 use std::{
+    fs,
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -15,7 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use super::{
     agreements, documents, logins, logins::Staff, member_sample_dir, model, notices, operators,
-    records, sample_failure, tables, today,
+    records, sample_failure, story, tables, today,
 };
 use crate::{output, target::Target};
 
@@ -24,6 +25,10 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Pause between two attempts.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// The text of the file that says what the samples are.
+const ABOUT: &str = "All data in this directory is synthetic. It describes no real firm, vehicle, person or control.\n\
+    Its fraud was planted for a model to find, so a model's figures on it predict nothing about real data.\n";
 
 /// A member whose data is being loaded.
 pub(super) struct Member {
@@ -52,7 +57,7 @@ impl Member {
 /// If a file cannot be written, a node refuses a request, or replication does not finish in time.
 pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
     let start_time = Instant::now();
-    output::line(format_args!("Loading the sample data"));
+    output::line(format_args!("Loading the sample data, which is synthetic"));
     let has_contract = |name: &str| genesis.contracts.iter().any(|it| it.name == name);
     let is_members_first_node = |node: &&Node| {
         nodes.iter().find(|it| it.member == node.member).is_some_and(|it| it.id == node.id)
@@ -98,6 +103,9 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
         load_member(member).await.with_context(error_context)
     }))
     .await?;
+    if has_contract("control-results") {
+        story::prepare(members).await.context("failed to load the data of the example")?;
+    }
 
     wait_for_replication(clients).await?;
     wait_for_delivery(members).await?;
@@ -128,6 +136,7 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     try_join_all(members.iter().map(|it| it.staff.log_out())).await?;
     wait_for_replication(clients).await?;
     let samples = dir.join("samples");
+    fs::write(samples.join("README.txt"), ABOUT).context("cannot describe the sample data")?;
     let seconds = start_time.elapsed().as_secs_f64();
     output::line(format_args!("Loaded the sample data of {} in {seconds:.1} s", samples.display()));
     Ok(())
@@ -148,8 +157,10 @@ async fn prepare_member(dir: &Path, node: &Node) -> anyhow::Result<Member> {
     };
     let folder = member_sample_dir(dir, &id);
     let output_dir = folder.clone();
+    let has_operation = id == story::BRAZIL;
     let write_task = tokio::task::spawn_blocking(move || {
         let sample = Sample::new(options)?.with_conveyances();
+        let sample = if has_operation { sample.with_operation() } else { sample };
         write_demo(&sample, &output_dir).map(|_| sample)
     });
     let staff = Staff::create(dir, node).await;

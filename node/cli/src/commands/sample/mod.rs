@@ -9,6 +9,7 @@ mod model;
 mod notices;
 mod operators;
 mod records;
+mod story;
 mod tables;
 
 use std::{
@@ -20,7 +21,7 @@ use clap::{Args, builder::PossibleValuesParser};
 use precinto_protocol::aeo::Date;
 use precinto_sample::{Options, Sample, SampleError, Shape, write_sample};
 
-pub use self::load::load;
+pub use self::{load::load, story::has_example};
 use super::aeo::import;
 use crate::{exit::Failure, input::parse_date, output};
 

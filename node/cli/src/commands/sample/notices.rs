@@ -63,20 +63,13 @@ async fn dismiss(account: &Client, body: Value) -> anyhow::Result<()> {
 pub(super) async fn record_news(members: &[Member], with_seizures: bool) -> anyhow::Result<()> {
     let find = |id: &str| members.iter().find(|it| it.id == id);
     let Some((uruguay, brazil)) = find("uy-dna").zip(find("br-rfb")) else { return Ok(()) };
-    let cocaine = json!({
-        "type": "drugs",
-        "severity": "serious",
-        "goods": "Packages under the floor of a trailer",
-        "quantity": { "amount": "48.5", "unit": "KGM" },
-        "drug": { "type": "cocaine", "form": "powder" },
-    });
     let cigarettes = json!({
         "type": "tobacco",
         "severity": "serious",
         "goods": "Cigarettes behind the declared goods",
         "quantity": { "amount": "1200", "unit": "KGM" },
     });
-    for (member, partner, found) in [(uruguay, brazil, cocaine), (brazil, uruguay, cigarettes)] {
+    for (member, partner, found) in [(uruguay, brazil, cocaine()), (brazil, uruguay, cigarettes)] {
         operators::suspend_now(member).await?;
         if with_seizures {
             let document = seizure(member, partner, &found)?.to_string();
@@ -87,8 +80,22 @@ pub(super) async fn record_news(members: &[Member], with_seizures: bool) -> anyh
     Ok(())
 }
 
+pub(super) fn cocaine() -> Value {
+    json!({
+        "type": "drugs",
+        "severity": "serious",
+        "goods": "Packages under the floor of a trailer",
+        "quantity": { "amount": "48.5", "unit": "KGM" },
+        "drug": { "type": "cocaine", "form": "powder" },
+    })
+}
+
 /// Returns the result of yesterday's control of a lorry that an AEO of `partner` sent.
-fn seizure(member: &Member, partner: &Member, irregularity: &Value) -> anyhow::Result<Value> {
+pub(super) fn seizure(
+    member: &Member,
+    partner: &Member,
+    irregularity: &Value,
+) -> anyhow::Result<Value> {
     let results = records::read_sample_file(member, "control-results.jsonl")?;
     let earlier: Value =
         serde_json::from_str(results.lines().next().context("the sample has no control result")?)?;
