@@ -10,6 +10,7 @@ mod aeo_expiry;
 mod aeo_list;
 mod aeo_queries;
 mod aeo_tags;
+mod annexes;
 mod audit;
 mod auth;
 mod browser;
