@@ -21,7 +21,7 @@ fn is_step(line: &str) -> bool {
 fn the_readme_has_under_750_words_and_links_to_the_index() {
     let repository = Repository::read();
     let (_, text) = repository.pages().find(|it| it.0 == "README.md").unwrap();
-    assert!(words(text) <= 700, "README.md has {} words", words(text));
+    assert!(words(text) < 750, "README.md has {} words", words(text));
     assert!(text.contains("](docs/README.md)"));
 }
 
