@@ -23,8 +23,8 @@ done
 ready=$((SECONDS - start))
 echo "plain: make run was ready after $ready s"
 
-commands="$(sed -n '/^Try these commands/,/^```$/p' README.md | sed -n 's/^\$ //p; /^    /p')"
-grep -q '^precinto ' <<<"$commands" || fail "the README has no commands after 'Try these commands'"
+commands="$(sed -n '/try this example/,/^```$/p' README.md | sed -n 's/^\$ //p; /^    /p')"
+grep -q '^precinto ' <<<"$commands" || fail "the README has no commands after 'try this example'"
 bash -O expand_aliases -evo pipefail <<<"$alias"$'\n'"$commands" || fail "a command of the README failed"
 echo
 kill -INT -- -$run
