@@ -78,6 +78,7 @@ standard)
   step growth-10000 load growth --records 10000
   step growth-100000 load growth --records 100000
   step analytics load analytics --results 10000
+  step screening load screening --results 100000
   step members load members
   step overload load overload
   step etcd load etcd
@@ -110,6 +111,7 @@ quick)
   step explorer load explorer --records 4000
   step growth-2000 load growth --records 2000 --quick
   step analytics load analytics --results 10000
+  step screening load screening --results 4000
   step links load links --round-trip-ms 50 --mbit 20 --seconds 2
   step import load import --rows 5000
   step exchange load exchange --records 500

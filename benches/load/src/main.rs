@@ -364,7 +364,9 @@ async fn main() -> anyhow::Result<()> {
             print_progress(format_args!("{}", figures.table()))?;
             serde_json::to_value(figures)?
         }
-        Command::Screening { results } => screening::measure(*results as usize).await?,
+        Command::Screening { results } => {
+            serde_json::to_value(screening::measure(*results as usize).await?)?
+        }
         Command::Explorer { records } => {
             serde_json::to_value(explorer::measure(*records as usize).await?)?
         }

@@ -8,7 +8,10 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use precinto_bench_report::results::Latency;
+use precinto_bench_report::{
+    results::Latency,
+    screening::{BATCH, Modes, Screening},
+};
 use precinto_client::{Client, Request, types::BatchMode};
 use precinto_cluster_tests::{NODES, Network, eventually, now_ms};
 use precinto_protocol::aeo::{DAY_MS, Date};
@@ -31,9 +34,6 @@ const PARTNER: u64 = NODES[1];
 /// Number of seizures whose delay is measured.
 const SEIZURES: usize = 100;
 
-/// Declarations of one large request. Every hundredth is flagged.
-const BATCH: usize = 1_000;
-
 /// Number of large requests with each value of the parameter `screening`.
 const BATCH_ROUNDS: usize = 15;
 
@@ -48,7 +48,7 @@ const LOAD_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Measures a member that stores `results` control results of the last year. Half of them are its
 /// partner's.
-pub(crate) async fn measure(results: usize) -> anyhow::Result<Value> {
+pub(crate) async fn measure(results: usize) -> anyhow::Result<Screening> {
     let network = Network::start().await;
     conclude_agreement(&network).await?;
     let own_sample = fill(&network, BORDER, results / 2).await?;
@@ -63,7 +63,6 @@ pub(crate) async fn measure(results: usize) -> anyhow::Result<Value> {
     let sampled = text.lines().map(serde_json::from_str).collect::<Result<Vec<Value>, _>>()?;
     let mut declarations = unflagged(&border, &sampled).await?;
     let delay = flag_delay(&network, &declarations[0]).await?;
-    print_progress(format_args!("first flag after the filing's response: {delay:.1?} ms"))?;
 
     for (number, declaration) in declarations.iter_mut().step_by(100).enumerate() {
         declaration["identifiers"] = seized_identifiers(number);
@@ -72,7 +71,9 @@ pub(crate) async fn measure(results: usize) -> anyhow::Result<Value> {
     ensure!(flagged_count == BATCH / 100, "{flagged_count} declarations are flagged");
     let single = compare_modes(&border, declarations.chunks(1)).await?;
     let batch = compare_modes(&border, [&declarations[..]; BATCH_ROUNDS].into_iter()).await?;
-    Ok(json!({ "results": results, "delay": delay, "single": single, "batch": batch }))
+    let figures = Screening { results, delay, single, batch };
+    print_progress(format_args!("{}", figures.table()))?;
+    Ok(figures)
 }
 
 async fn conclude_agreement(network: &Network) -> anyhow::Result<()> {
@@ -180,11 +181,9 @@ async fn flag_delay(network: &Network, template: &Value) -> anyhow::Result<Laten
 async fn compare_modes(
     client: &Client,
     requests: impl Iterator<Item = &[Value]>,
-) -> anyhow::Result<Value> {
+) -> anyhow::Result<Modes> {
     let mut times = MODES.map(|_| Vec::new());
-    let mut size = 0;
     for (round, declarations) in requests.enumerate() {
-        size = declarations.len();
         let body = body(declarations)?;
         for mode in (round..round + MODES.len()).map(|it| it % MODES.len()) {
             let began = Instant::now();
@@ -193,12 +192,5 @@ async fn compare_modes(
         }
     }
     let [off, default, required] = times.map(drive::distribution);
-    let added = |latency: Latency| 100.0 * (latency.p50 / off.p50 - 1.0);
-    print_progress(format_args!(
-        "{size} per request: median {:.2} ms unscreened, {:+.0} % screened, {:+.0} % with eligibility",
-        off.p50,
-        added(default),
-        added(required)
-    ))?;
-    Ok(json!({ "off": off, "default": default, "required": required }))
+    Ok(Modes { off, default, required })
 }

@@ -60,6 +60,7 @@ pub fn read(directory: &Path, criterion: &Path) -> anyhow::Result<Results> {
             "import.json" => results.imports = Some(parse(&path)?),
             "exchange.json" => results.exchange = Some(parse(&path)?),
             "analytics.json" => results.analytics = Some(parse(&path)?),
+            "screening.json" => results.screening = Some(parse(&path)?),
             "explorer.json" => results.explorer = Some(parse(&path)?),
             "feed.json" => results.feed = Some(parse(&path)?),
             "training-set.json" => results.training_sets = Some(parse(&path)?),

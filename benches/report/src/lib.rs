@@ -31,6 +31,7 @@ mod points;
 pub mod results;
 pub mod rounds;
 pub mod scale;
+pub mod screening;
 pub mod steps;
 pub mod tables;
 pub mod targets;

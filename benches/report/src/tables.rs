@@ -18,6 +18,7 @@ use crate::{
     points,
     results::{Exchange, Failover, GrowthRun, Latency, Machine, NetworkRun},
     scale::Scale,
+    screening::Screening,
     steps::{self, Step},
     targets::{TARGET_LINE, thousands, verdict},
 };
@@ -46,6 +47,8 @@ pub struct Results {
     pub analytics: Option<Analytics>,
     /// Recall of risk models.
     pub recall: Option<Recall>,
+    /// The screening of declarations.
+    pub screening: Option<Screening>,
     /// Searches and lists of the explorer.
     pub explorer: Option<Explorer>,
     /// The feed of current state.
@@ -70,7 +73,8 @@ pub struct Results {
 
 /// The names of all tables, in the order of the report.
 const NAMES: &str = "machine transactions threads endorsement overload etcd members queries mixed growth idle lag scale \
-                     failover links news lists import exchange feed analytics recall explorer training-set proving steps";
+                     failover links news lists import exchange feed analytics screening recall explorer training-set \
+                     proving steps";
 
 impl Results {
     /// Returns every table that was measured, with its targets.
@@ -110,6 +114,7 @@ impl Results {
             "import" => or_missing(self.imports.as_ref(), Imports::table),
             "exchange" => or_missing(self.exchange.as_ref(), exchange),
             "analytics" => or_missing(self.analytics.as_ref(), Analytics::table),
+            "screening" => or_missing(self.screening.as_ref(), Screening::table),
             "explorer" => or_missing(self.explorer.as_ref(), Explorer::table),
             "feed" => or_missing(self.feed.as_ref(), Feed::table),
             "training-set" => or_missing(self.training_sets.as_ref(), TrainingSets::table),
