@@ -384,8 +384,8 @@ impl Draws {
             ),
         };
         if self.missing_scores.is_empty() {
-            return "Draw the random controls first. The node can check that as soon as a model \
-                    selects controls, and every control result has that model's name and score."
+            return "Draw the random controls before every other selection, also before rules. The \
+                    figures return when a model selects, and every result has its name and score."
                 .into();
         }
         Vec::from_iter(self.missing_scores.iter().take(MAX_REMEDIES).map(describe)).join(" ")

@@ -532,8 +532,7 @@ fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &LookupBaseline) -> Vec<
             "unbiased",
             None,
             indices_where(&|case| {
-                case.result.is_some_and(ControlResult::is_unbiased)
-                    && !case.fairness.is_among_the_rest
+                case.result.is_some_and(ControlResult::is_unbiased) && !case.is_unfair_draw()
             }),
         ),
         segment("unseen", None, indices_where(&|case| lookup.rate(&case.consignment).is_none())),

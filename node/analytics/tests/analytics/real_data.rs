@@ -343,6 +343,8 @@ fn random_controls_that_the_test_leaves_out_calibrate_nothing() {
     }
     let border = Border::of(&controls);
     assert!(border.warns("unchecked-draw") && border.trained.calibration.is_none());
+    let segments = &border.trained.evaluation.unwrap().segments;
+    assert!(segments.iter().all(|it| it.kind != "unbiased"), "{segments:?}");
 }
 
 #[test]

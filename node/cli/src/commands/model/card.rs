@@ -273,7 +273,7 @@ pub(super) fn describe_test_cases(evaluation: &Evaluation) -> String {
     let selected = match evaluation.model_selected {
         0 => String::new(),
         count => format!(
-            "A model selected {count} of the next test's controls, or may have, so its figures do not apply at the border.\n"
+            "A model or a risk system selected {count} of this test's controls, so the figures below do not apply at the border.\n"
         ),
     };
     format!(

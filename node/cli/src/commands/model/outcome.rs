@@ -45,7 +45,7 @@ fn describe_test(card: &Card, evaluation: &Evaluation) -> Vec<String> {
         Vec::from_iter(border.or_else(|| random_control_summary(evaluation, &card.warnings)));
     if evaluation.model_selected > 0 {
         lines.push(format!(
-            "A model selected {} of the test's controls, or may have, so these comparisons may not hold at the border:",
+            "A model or a risk system selected {} of the test's controls, so these comparisons may not hold at the border:",
             evaluation.model_selected
         ));
     }
