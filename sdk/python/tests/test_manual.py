@@ -124,7 +124,9 @@ def use_the_contract(terminal):
 
 def test_a_verifier_without_keys_is_told_how_to_get_them(tmp_path):
     with terminal_in(tmp_path) as terminal:
-        terminal.run("precinto verify a.precinto", "error: ... hint: ask ... administrations ... --trust FILE ...")
+        terminal.run(
+            "precinto verify a.precinto", "error: ... hint: ask ... administrations ... --trust FILE ..."
+        )
 
 
 def test_all_code_of_the_pages_for_integrators_is_run_or_listed():
