@@ -89,7 +89,9 @@ export function documentAt(
   const read = (entry?: LogEntry): IssuedDocument | null =>
     entry ? { ...changeOf(entry).document, ...removal } : null;
   const last = read(recordedEntries.at(-1));
-  const inEffect = read(recordedEntries.filter((it) => it.timeMs <= effectiveMs).at(-1) ?? recordedEntries[0]);
+  const inEffect = read(
+    recordedEntries.filter((it) => it.timeMs <= effectiveMs).at(-1) ?? recordedEntries[0],
+  );
   const isVoid = last?.reason === "error" || last?.reason === "fraud";
   return isVoid && inEffect ? { ...last, title: inEffect.title } : inEffect;
 }
