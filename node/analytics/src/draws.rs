@@ -1,8 +1,8 @@
 //! Detects random controls that were drawn only from the declarations that a model had left.
 //!
 //! Such controls lack exactly the cases in which the model is good, so they favour any other model.
-//! The share of the draw is unknown, so the model's selections cannot be weighted back in. A test
-//! leaves such controls out instead.
+//! Such a draw does not show its share, so the model's selections cannot be weighted back in. A
+//! test leaves such controls out instead.
 //!
 //! If the draw comes first, some random controls are *high*: they score as the model's selections
 //! do. A long run of random controls without a high one shows a draw among the rest.
@@ -20,7 +20,7 @@ use crate::{
     evaluation::Case,
     fairness::{IN_USE_DAYS, ModelUse},
     label::Selection,
-    sensitivity::{Group, Scores, depends_on_draw},
+    sensitivity::{DrawShare, Group, Scores},
 };
 
 /// The code of the warning.
@@ -95,6 +95,16 @@ pub(crate) struct Draws {
     unchecked: BTreeSet<Option<String>>,
     /// Whether the selections of an unknown selector contradict the random controls.
     is_contradicted: bool,
+    /// Whether they do so even with the measured share of the draw.
+    is_share_measured: bool,
+}
+
+/// Selections that no model's scores explain, and the random controls of their period.
+struct Unexplained<'a> {
+    /// The unknown model that the selections name.
+    name: Option<&'a str>,
+    selected: Vec<usize>,
+    random: Vec<usize>,
 }
 
 /// Checks the draw of the random controls among `cases`, which are sorted by day. `recompute`
@@ -113,6 +123,9 @@ pub(crate) fn check(
     let selections = || cases.iter().map(|case| Some(&case.result?.selection));
     let selectors = BTreeSet::from_iter(selections().flatten().filter(|it| may_be_by_model(it)));
     let named = BTreeSet::from_iter(selectors.iter().filter_map(|it| it.model_name()));
+    let mut share = DrawShare::default();
+    let mut failed_runs = Vec::new();
+    let mut unexplained = Vec::new();
     for selection in selectors {
         let name = selection.model_name();
         let day = |index: usize| cases[index].consignment.day;
@@ -176,16 +189,27 @@ pub(crate) fn check(
         if random.is_empty() || selected.len() < MIN_SELECTIONS {
             continue;
         }
-        let mut mark = |scores: &[Option<Vec<Scored>>; 2]| {
+        let mut mark = |scores: &[Option<Vec<Scored>>; 2], is_selector: bool| {
             let [Some(of_selected), Some(of_random)] = scores else { return };
-            for run in runs_without_high_controls(of_selected, of_random) {
+            let runs = runs_without_high_controls(of_selected, of_random);
+            for run in &runs {
                 draws.among_the_rest.extend(random.iter().filter(|index| run.contains(index)));
                 draws.selections.extend(selected.iter().filter(|index| run.contains(index)));
             }
+            if is_selector {
+                for (controls, is_drawn) in [(of_selected, false), (of_random, true)] {
+                    let high = high_controls(of_selected, controls);
+                    let fair = high.filter(|it| !runs.iter().any(|run| run.contains(&it.index)));
+                    fair.for_each(|it| share.count(it.day, is_drawn));
+                }
+            }
+            let first = selected[0];
+            let end = selected[selected.len() - 1].max(random[random.len() - 1]) + 1;
+            failed_runs.extend(runs.iter().map(|run| run.start.max(first)..run.end.min(end)));
         };
         let selector = models.iter().find(|it| Some(it.name()) == name);
         match selector.map(scores_of).or_else(|| name.map(stored)).unwrap_or_default() {
-            scores @ [Some(_), Some(_)] => mark(&scores),
+            scores @ [Some(_), Some(_)] => mark(&scores, true),
             _ => {
                 // The selections may be those of a known model. If they are not, a complete draw
                 // still has controls that this model scores as it scores the selections.
@@ -194,10 +218,18 @@ pub(crate) fn check(
                 let model_of = |name: &str| models.iter().find(|it| it.name() == name);
                 let untested = scoring.iter().filter(|it| model_of(it).is_none());
                 let mut has_selector = false;
+                let mut by_others = selected.clone();
                 for scores in models.iter().map(scores_of).chain(untested.map(|it| stored(it))) {
                     let is_selector = explains_selections(&scores);
                     if is_selector || random.len() >= MIN_CONTROLS_FOR_GUESS {
-                        mark(&scores);
+                        mark(&scores, is_selector);
+                    }
+                    if is_selector && let [Some(of_selected), Some(of_random)] = &scores {
+                        // Rules may share the reason with the model. They select the low scores.
+                        let level = selector_level(of_random).1;
+                        let high = of_selected.iter().filter(|it| it.score > level);
+                        let high = BTreeSet::from_iter(high.map(|it| it.index));
+                        by_others.retain(|it| !high.contains(it));
                     }
                     has_selector |= is_selector;
                 }
@@ -229,16 +261,18 @@ pub(crate) fn check(
                 let lacks_scores = !unscored.is_empty()
                     || selector.is_some()
                     || name.is_some_and(|it| scoring.contains(it));
-                let group = Group { selected: &selected, random: &random };
-                let is_contradicted =
-                    !lacks_scores && !is_beside_selector && depends_on_draw(cases, group, tested);
-                draws.is_contradicted |= is_contradicted;
-                if lacks_scores || is_contradicted {
+                if lacks_scores {
                     draws.unverifiable.extend(&random);
                     draws.selections.extend(&selected);
+                } else {
+                    unexplained.push(Unexplained {
+                        name,
+                        selected: by_others,
+                        random: random.clone(),
+                    });
                 }
                 unscored.extend(name);
-                if (!unscored.is_empty() || selection.is_by_model() || is_contradicted)
+                if (!unscored.is_empty() || selection.is_by_model())
                     && !random.iter().all(|it| draws.among_the_rest.contains(it))
                 {
                     draws.unchecked.insert(name.map(String::from));
@@ -253,6 +287,17 @@ pub(crate) fn check(
                 }
             }
         }
+    }
+    for Unexplained { name, mut selected, mut random } in unexplained {
+        selected.retain(|it| !failed_runs.iter().any(|run| run.contains(it)));
+        random.retain(|it| !draws.among_the_rest.contains(it));
+        let group = Group { selected: &selected, random: &random };
+        let Some(doubt) = share.doubt(cases, group, tested) else { continue };
+        draws.is_contradicted = true;
+        draws.is_share_measured |= doubt.is_measured;
+        draws.unverifiable.extend(doubt.random);
+        draws.selections.extend(doubt.selected);
+        draws.unchecked.insert(name.map(String::from));
     }
     draws.unverifiable.retain(|it| !draws.among_the_rest.contains(it));
     // The cases of a training do not state yet whether a model was in use.
@@ -285,9 +330,7 @@ fn explains_selections(scores: &[Option<Vec<Scored>>; 2]) -> bool {
 /// scores in a random order put so many selections there.
 fn selector_chance(scores: &[Option<Vec<Scored>>; 2]) -> Option<f64> {
     let [Some(selected), Some(random)] = scores else { return None };
-    let mut random = Vec::from_iter(random.iter().map(|it| it.score));
-    let rank = (random.len() as f64 * SELECTOR_QUANTILE) as usize;
-    let level = *random.select_nth_unstable_by(rank, f64::total_cmp).1;
+    let (rank, level) = selector_level(random);
     let high = selected.iter().filter(|it| it.score > level).count();
     // Any `high` of the top positions may hold the selections, and the others random controls.
     let positions = high + random.len() - 1 - rank;
@@ -296,6 +339,13 @@ fn selector_chance(scores: &[Option<Vec<Scored>>; 2]) -> Option<f64> {
         choices * (selected.len() - taken) as f64 / (selected.len() + random.len() - taken) as f64
     };
     (2 * high > selected.len()).then(|| (0..high).map(factor).product())
+}
+
+/// Returns the rank and the score of the random control at [`SELECTOR_QUANTILE`].
+fn selector_level(random: &[Scored]) -> (usize, f64) {
+    let mut scores = Vec::from_iter(random.iter().map(|it| it.score));
+    let rank = (scores.len() as f64 * SELECTOR_QUANTILE) as usize;
+    (rank, *scores.select_nth_unstable_by(rank, f64::total_cmp).1)
 }
 
 impl Draws {
@@ -384,9 +434,15 @@ impl Draws {
             ),
         };
         if self.missing_scores.is_empty() {
-            return "Draw the random controls before every other selection, also before rules. The \
-                    figures return when a model selects, and every result has its name and score."
-                .into();
+            let outlook = match self.is_share_measured {
+                true => "The figures return in a test of the controls after that change.",
+                false => {
+                    "The figures return when a model selects, and every result has its name and score."
+                }
+            };
+            return format!(
+                "Draw the random controls before every other selection, also before rules. {outlook}"
+            );
         }
         Vec::from_iter(self.missing_scores.iter().take(MAX_REMEDIES).map(describe)).join(" ")
     }
@@ -403,11 +459,7 @@ pub fn selecting_models<'a>(
 
 /// Returns the ranges of cases in which the `random` controls lack the high ones.
 fn runs_without_high_controls(selected: &[Scored], random: &[Scored]) -> Vec<Range<usize>> {
-    let mut high = Vec::new();
-    for controls in random.chunk_by(|a, b| a.day == b.day) {
-        let level = high_level(selected, controls[0].day);
-        high.extend(controls.iter().filter(|it| it.score >= level).map(|it| it.index));
-    }
+    let high = Vec::from_iter(high_controls(selected, random).map(|it| it.index));
     let is_negligible = (high.len() as f64) < MIN_HIGH_SHARE * random.len() as f64;
     let starts = [0].into_iter().chain(high.iter().map(|index| index + 1));
     let ends = high.iter().map(|index| index + 1).chain([usize::MAX]);
@@ -422,6 +474,17 @@ fn runs_without_high_controls(selected: &[Scored], random: &[Scored]) -> Vec<Ran
     };
     let runs = starts.zip(ends).map(|(start, end)| start..end);
     runs.filter(|run| is_negligible || is_too_long(run)).collect()
+}
+
+/// Returns the `controls` that are high, compared with the selections of their time.
+fn high_controls<'a>(
+    selected: &[Scored],
+    controls: &'a [Scored],
+) -> impl Iterator<Item = &'a Scored> {
+    controls.chunk_by(|a, b| a.day == b.day).flat_map(|controls| {
+        let level = high_level(selected, controls[0].day);
+        controls.iter().filter(move |it| it.score >= level)
+    })
 }
 
 /// Returns the lowest score of a high control on a day. It is the median of the nearest selections,

@@ -2,7 +2,12 @@
 //!
 //! If the draw came first, the random controls alone represent all declarations. If it came after
 //! the selections, the random controls represent only the rest, and the selections complete them
-//! with a weight that equals the share of the draw. That share is unknown, so several are tried.
+//! with a weight that equals the share of the draw. The scores of a selecting model show that
+//! [share](DrawShare). Without such a model, several shares are tried.
+
+use std::ops::RangeInclusive;
+
+use precinto_protocol::aeo::Date;
 
 use crate::{
     evaluation::Case,
@@ -12,7 +17,7 @@ use crate::{
     verdict::{MIN_AUC_DROP, RECENT_DAYS},
 };
 
-/// The numbers of declarations for which one random control may stand.
+/// The numbers of declarations for which one random control may stand, if nothing measures it.
 const RANDOM_WEIGHTS: [u32; 4] = [1, 4, 16, 64];
 
 /// A tested model's score of each case. The score of an external model can be missing.
@@ -25,9 +30,73 @@ pub(crate) struct Group<'a> {
     pub(crate) random: &'a [usize],
 }
 
-/// Whether a conclusion from the random controls fails if they were drawn among the rest. A
-/// conclusion is that one of the `tested` models ranks better than chance, or than another of them.
-pub(crate) fn depends_on_draw(cases: &[Case<'_>], group: Group<'_>, tested: &[&Scores]) -> bool {
+/// Measures the share of the draw. A model's high scores all lead to a control, so the random
+/// controls among them are the drawn share of these declarations.
+#[derive(Default)]
+pub(crate) struct DrawShare {
+    /// The days from the first to the last control that was counted.
+    days: Option<RangeInclusive<Date>>,
+    drawn: u32,
+    total: u32,
+}
+
+/// The controls of a [`Group`] whose draw decides a test.
+pub(crate) struct Doubt {
+    pub(crate) selected: Vec<usize>,
+    pub(crate) random: Vec<usize>,
+    /// Whether the doubt holds for the measured share of the draw, and not only for a possible one.
+    pub(crate) is_measured: bool,
+}
+
+impl DrawShare {
+    /// Counts a control that has a high score of the selecting model.
+    pub(crate) fn count(&mut self, day: Date, is_drawn: bool) {
+        let days = self.days.take().unwrap_or(day..=day);
+        self.days = Some(day.min(*days.start())..=day.max(*days.end()));
+        self.drawn += u32::from(is_drawn);
+        self.total += 1;
+    }
+
+    /// Returns the controls of `group` on whose draw a conclusion about the `tested` models
+    /// depends. A doubt about the days without a measured share does not extend to the other days,
+    /// so that the controls after a corrected draw count.
+    pub(crate) fn doubt(
+        &self,
+        cases: &[Case<'_>],
+        group: Group<'_>,
+        tested: &[&Scores],
+    ) -> Option<Doubt> {
+        let weight = (self.total + self.drawn / 2).checked_div(self.drawn);
+        let days = self.days.as_ref().filter(|_| weight.is_some());
+        let is_measured =
+            |index: &usize| days.is_some_and(|it| it.contains(&cases[*index].consignment.day));
+        let split = |all: &[usize]| all.iter().copied().partition::<Vec<_>, _>(is_measured);
+        let (measured_selected, selected) = split(group.selected);
+        let (measured_random, random) = split(group.random);
+        let measured = Group { selected: &measured_selected, random: &measured_random };
+        if depends_on_draw(cases, measured, tested, weight.as_slice()) {
+            let Group { selected, random } = group;
+            return Some(Doubt {
+                selected: selected.into(),
+                random: random.into(),
+                is_measured: true,
+            });
+        }
+        let others = Group { selected: &selected, random: &random };
+        let is_in_doubt = depends_on_draw(cases, others, tested, &RANDOM_WEIGHTS);
+        is_in_doubt.then_some(Doubt { selected, random, is_measured: false })
+    }
+}
+
+/// Whether a conclusion from the random controls fails if they were drawn among the rest, and one
+/// of them stands for any of `weights` declarations. A conclusion is that one of the `tested`
+/// models ranks better than chance, or than another of them.
+fn depends_on_draw(
+    cases: &[Case<'_>],
+    group: Group<'_>,
+    tested: &[&Scores],
+    weights: &[u32],
+) -> bool {
     let Some(last) = group.random.last() else { return false };
     // A verdict prefers the newest controls, whose draw may differ from that of the earlier ones.
     let is_old = |index: &usize| {
@@ -40,14 +109,16 @@ pub(crate) fn depends_on_draw(cases: &[Case<'_>], group: Group<'_>, tested: &[&S
     let chance = vec![Some(0.0); cases.len()];
     let loses_any_lead = |group: Group<'_>| {
         let rivals = || tested.iter().copied().chain([&chance[..]]);
-        tested.iter().any(|model| rivals().any(|rival| loses_lead(cases, group, [model, rival])))
+        tested
+            .iter()
+            .any(|model| rivals().any(|rival| loses_lead(cases, group, [model, rival], weights)))
     };
     loses_any_lead(group) || recent.random.len() < group.random.len() && loses_any_lead(recent)
 }
 
 /// Whether the first of `models` clearly leads on the random controls, and loses that lead or a
 /// clear part of it when the selections are added.
-fn loses_lead(cases: &[Case<'_>], group: Group<'_>, models: [&Scores; 2]) -> bool {
+fn loses_lead(cases: &[Case<'_>], group: Group<'_>, models: [&Scores; 2], weights: &[u32]) -> bool {
     let has_scores = |index: &usize| models.iter().all(|scores| scores[*index].is_some());
     let mut scored = Vec::from_iter(group.random.iter().copied().filter(has_scores));
     let random_count = scored.len();
@@ -66,7 +137,7 @@ fn loses_lead(cases: &[Case<'_>], group: Group<'_>, models: [&Scores; 2]) -> boo
         let weight = |at: usize| if at < random_count { random_weight } else { selected_weight };
         Some(model.weighted_curve(weight).auc()? - rival.weighted_curve(weight).auc()?)
     };
-    let lowest = RANDOM_WEIGHTS.iter().filter_map(|it| lead(*it, 1)).fold(f64::MAX, f64::min);
+    let lowest = weights.iter().filter_map(|it| lead(*it, 1)).fold(f64::MAX, f64::min);
     if lead(1, 0).is_none_or(|on_random| on_random - lowest < MIN_AUC_DROP) {
         return false;
     }
