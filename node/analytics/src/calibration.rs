@@ -13,12 +13,65 @@ use crate::{
     training::{FEW_RANDOM_FINDINGS, SampledCase},
 };
 
+/// Calibration may fall back on the newest half, and then the newest quarter, of the controls.
+const PERIOD_DIVISORS: [usize; 3] = [1, 2, 4];
+
+/// A shift does not fit the newer controls if it misses their findings by this many standard
+/// errors.
+const MAX_STANDARD_ERRORS: f64 = 2.58;
+
 /// A random control on which a model is calibrated.
 struct CalibrationCase {
     /// The log-odds of the riskiest line.
     log_odds: f64,
     has_finding: bool,
     weight: f64,
+}
+
+impl CalibrationCase {
+    /// Returns the weighted difference between the outcome and the shifted score.
+    fn residual(&self, shift: f64) -> f64 {
+        self.weight * (f64::from(self.has_finding) - logistic(self.log_odds + shift))
+    }
+}
+
+/// Returns the shift for the longest period whose shift also fits the newer periods. `cases` are
+/// sorted by day. Older controls can have another hit rate, for example because their draw came
+/// after the rules, which no check of the newest controls reveals.
+fn current_shift(cases: &[CalibrationCase]) -> Option<(f64, Calibration)> {
+    let periods = PERIOD_DIVISORS.map(|divisor| &cases[cases.len() - cases.len() / divisor..]);
+    let fitted = Vec::from_iter(periods.into_iter().map_while(|it| Some((it, fit_shift(it)?))));
+    let (_, (_, result)) = fitted.iter().enumerate().find(|(index, (period, (shift, _)))| {
+        fitted[index + 1..].iter().all(|(newer, _)| fits(*shift, newer, period.len()))
+    })?;
+    Some(*result)
+}
+
+/// Whether a `shift` that was fitted to `total` controls also fits the `newer` ones among them.
+fn fits(shift: f64, newer: &[CalibrationCase], total: usize) -> bool {
+    let residuals = || newer.iter().map(|it| it.residual(shift));
+    // The newer controls have helped to choose the shift, which reduces their variance.
+    let older_share = 1.0 - newer.len() as f64 / total as f64;
+    let variance = older_share * residuals().map(|it| it * it).sum::<f64>();
+    residuals().sum::<f64>().abs() <= MAX_STANDARD_ERRORS * variance.sqrt()
+}
+
+/// Returns the shift of the log-odds with which the mean score of `cases` equals their hit rate.
+/// Returns `None` if either outcome is too rare.
+fn fit_shift(cases: &[CalibrationCase]) -> Option<(f64, Calibration)> {
+    let controls = cases.len() as u64;
+    let findings = cases.iter().filter(|it| it.has_finding).count() as u64;
+    if findings.min(controls - findings) < FEW_RANDOM_FINDINGS {
+        return None;
+    }
+    let mut low = -8.0;
+    let mut high = 8.0;
+    for _ in 0..30 {
+        let shift = f64::midpoint(low, high);
+        let is_too_low = cases.iter().map(|it| it.residual(shift)).sum::<f64>() > 0.0;
+        *(if is_too_low { &mut low } else { &mut high }) = shift;
+    }
+    Some((low, Calibration { controls, findings }))
 }
 
 impl TrainingSet {
@@ -42,27 +95,13 @@ impl TrainingSet {
                 weight: sampled.weight,
             }
         };
-        let cases: Vec<CalibrationCase> = random_cases.map(score_case).collect();
-        let weighted_findings: f64 =
-            cases.iter().filter(|it| it.has_finding).map(|it| it.weight).sum();
-        let controls = cases.len() as u64;
-        let findings = cases.iter().filter(|it| it.has_finding).count() as u64;
-        if findings.min(controls - findings) < FEW_RANDOM_FINDINGS {
-            return None;
-        }
-        // Find the shift by bisection.
-        let mut low = -8.0;
-        let mut high = 8.0;
-        for _ in 0..30 {
-            let shift = f64::midpoint(low, high);
-            let expected: f64 =
-                cases.iter().map(|case| case.weight * logistic(case.log_odds + shift)).sum();
-            *(if expected < weighted_findings { &mut low } else { &mut high }) = shift;
-        }
-        let shift = low;
+        let mut random_cases = Vec::from_iter(random_cases);
+        random_cases.sort_by_key(|it| (it.case.consignment.day, it.case.seed));
+        let (shift, calibration) =
+            current_shift(&Vec::from_iter(random_cases.into_iter().map(score_case)))?;
         let threats = model.threats.iter_mut().map(|(_, head)| head);
         threats.chain([&mut model.overall]).for_each(|head| head.0.base_score += shift);
-        Some(Calibration { controls, findings })
+        Some(calibration)
     }
 
     /// Returns the input indices of the sampled random controls that fail the
@@ -88,5 +127,32 @@ impl TrainingSet {
         let results = self.inputs.iter().map(Input::history_entry);
         let draws = test.check_draws(&self.selectors, &[], results);
         draws.among_the_rest.union(&draws.unverifiable).map(|it| own[*it].input_index).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the calibrated score and the number of controls, for quarters of 1,000 controls that
+    /// have these hit rates in percent.
+    fn calibrate(quarters: [u32; 4]) -> (String, u64) {
+        let case = |percent: u32, at: u32| CalibrationCase {
+            log_odds: 0.0,
+            has_finding: at % 100 < percent,
+            weight: 1.0,
+        };
+        let cases = quarters.into_iter().flat_map(|it| (0..1_000).map(move |at| case(it, at)));
+        let (shift, calibration) = current_shift(&Vec::from_iter(cases)).unwrap();
+        (format!("{:.3}", logistic(shift)), calibration.controls)
+    }
+
+    #[test]
+    fn older_controls_count_only_if_they_agree_with_the_newer_ones() {
+        assert_eq!(calibrate([19, 21, 19, 21]), ("0.200".into(), 4_000));
+        assert_eq!(calibrate([10, 10, 20, 20]), ("0.200".into(), 2_000));
+        assert_eq!(calibrate([10, 10, 10, 20]), ("0.200".into(), 1_000));
+        // The newest quarter has too few findings for a calibration of its own.
+        assert_eq!(calibrate([2, 2, 2, 1]).1, 4_000);
     }
 }
