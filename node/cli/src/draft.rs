@@ -50,11 +50,13 @@ stated_units = true
 
 const OTHER_UNIT: &str = "\
 Another unit, such as pounds: choose no line, which stops the import, and convert the column in the file.
+A quantity needs no conversion if its unit has a code, such as LBR.
 For another power of ten, such as thousands of tonnes, write that scale.";
 
 const DIGEST_EXPLANATION: &str = "\
 A digest derives the reference from all imported columns. Partners see the reference, so leave out operators, remarks, notes,
 plates, vessels, seal numbers and transport documents.
+Add every other column that you assign to a field.
 A row whose value in one of these columns changes becomes a new record. Keep the list as it is after the first import.";
 
 /// The option with which a user asks for a draft.

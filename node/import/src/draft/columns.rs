@@ -10,6 +10,7 @@ use precinto_tabular::{Cell, DayOrder, DecimalSign, Error, Format, Head, RowKind
 use crate::{
     Mapping,
     mapping::{eq_folded, label},
+    placeholder::is_placeholder,
 };
 
 /// Maximum number of columns to examine. The draft mapping ignores any further columns.
@@ -18,6 +19,13 @@ const MAX_COLUMNS: usize = 256;
 /// Maximum number of distinct values to store for a column. A column with more is not treated as a
 /// column of codes.
 const MAX_VALUES: usize = 1000;
+
+/// Number of placeholders, such as `n/a`, that are stored beyond [`MAX_VALUES`]. A user who assigns
+/// the column must decide about each of them, wherever it occurs.
+const MAX_LATE_PLACEHOLDERS: usize = 25;
+
+/// Numbers with this many different lengths are amounts, unless they count upwards.
+const MIN_AMOUNT_LENGTHS: usize = 3;
 
 /// Longest value that is kept, in bytes.
 const MAX_VALUE_BYTES: usize = 200;
@@ -75,12 +83,19 @@ impl Column {
         } else if let Some(&index) = self.value_indexes.get(cell.text()) {
             self.values[index].1 += 1;
             self.has_scattered_values |= index + 1 < self.values.len();
-        } else if self.values.len() < MAX_VALUES && cell.text().len() <= MAX_VALUE_BYTES {
+        } else if self.has_room_for(cell.text()) {
             self.value_indexes.insert(cell.text().into(), self.values.len());
             self.values.push((cell, 1));
         } else {
             self.has_more_values = true;
         }
+    }
+
+    fn has_room_for(&self, text: &str) -> bool {
+        let count = self.values.len();
+        text.len() <= MAX_VALUE_BYTES
+            && (count < MAX_VALUES
+                || count < MAX_VALUES + MAX_LATE_PLACEHOLDERS && is_placeholder(text))
     }
 
     /// Returns the share of rows whose value passes `test`, among the rows counted in `values`.
@@ -161,6 +176,15 @@ impl Column {
     pub(crate) fn has_numbers(&self) -> bool {
         let spellings = [DecimalSign::Point, DecimalSign::Comma].map(|it| spelling(Some(it)));
         self.fraction_matching(|cell| spellings.iter().any(|it| it.decimal(cell).is_ok())) > 0.5
+    }
+
+    /// Whether the values are numbers that vary in size as masses and prices do.
+    pub(crate) fn has_amounts(&self) -> bool {
+        let texts = || self.values.iter().map(|(cell, _)| cell.text());
+        let serial_numbers = texts().map(|it| it.parse::<u64>().ok()).collect::<Option<Vec<_>>>();
+        self.has_numbers()
+            && BTreeSet::from_iter(texts().map(str::len)).len() >= MIN_AMOUNT_LENGTHS
+            && !serial_numbers.is_some_and(|it| it.is_sorted())
     }
 }
 

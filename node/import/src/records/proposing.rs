@@ -45,9 +45,11 @@ pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
     (IRREGULARITY, &["drugs"], &[DRUG, "irregularities/0/drug/form"]),
 ];
 
+const UNIT_NOTE: &str = "any code of UN/ECE Recommendation 20, such as LBR for pounds";
+
 /// Advice shown for fields of a control result, to help the user choose valid columns and
 /// constants.
-const NOTES: [(&str, &str); 14] = [
+const NOTES: [(&str, &str); 20] = [
     ("controlled", r#"the date or time of the control; columns = ["DATE", "HOUR"] joins two"#),
     ("reference", "a column that identifies a record, or a digest of the imported columns"),
     (
@@ -63,6 +65,21 @@ const NOTES: [(&str, &str); 14] = [
     (
         "irregularities/0/quantity/amount",
         "needs irregularities/0/quantity/unit; if that is a constant, also scale: 0 if the numbers are in that unit",
+    ),
+    ("irregularities/0/quantity/unit", UNIT_NOTE),
+    (
+        "lines/0/quantity/amount",
+        "needs lines/0/hs and lines/0/quantity/unit; if that is a constant, also scale: 0 if the numbers are in that unit",
+    ),
+    ("lines/0/quantity/unit", UNIT_NOTE),
+    (
+        "lines/0/value/amount",
+        "needs lines/0/hs and lines/0/value/currency; if that is a constant, also scale: 0, or 3 for thousands",
+    ),
+    ("lines/0/value/currency", "a code such as USD"),
+    (
+        "operators/0/scheme",
+        r#"a number of the scheme tin begins with its country; prefix = "KR" in the rule of the value adds it"#,
     ),
     (
         "result",
@@ -80,13 +97,17 @@ const NOTES: [(&str, &str); 14] = [
 ];
 
 /// The optional fields of a control result that tables often have.
-const COMMON_OPTIONAL_FIELDS: [&str; 14] = [
+const COMMON_OPTIONAL_FIELDS: [&str; 18] = [
     "office",
     "route/departure",
     "route/destination",
     HS,
     "lines/0/origin",
     "lines/0/net_mass",
+    "lines/0/quantity/amount",
+    "lines/0/quantity/unit",
+    "lines/0/value/amount",
+    "lines/0/value/currency",
     "irregularities/0/goods",
     "irregularities/0/quantity/amount",
     "irregularities/0/quantity/unit",
@@ -257,6 +278,7 @@ impl RecordTarget {
                 && self.fits("reference", column)
                 && !column.has_dates()
                 && !column.has_hours()
+                && !column.has_amounts()
                 && !identifies_firms(column)
                 && Heading::read(&column.heading).is_none()
                 && column.is_mostly(|it| it.contains(char::is_numeric))
@@ -472,7 +494,9 @@ impl ImportTarget for RecordTarget {
 
     fn note(&self, field: &str) -> Option<&'static str> {
         let is_control_result = self.record_type == RecordType::ControlResult;
-        let note = NOTES.iter().find(|it| is_control_result && it.0 == field).map(|it| it.1);
+        let first_entry = field.replace(|it: char| it.is_ascii_digit(), "0");
+        let name = if field.starts_with("operators/") { &first_entry } else { field };
+        let note = NOTES.iter().find(|it| is_control_result && it.0 == name).map(|it| it.1);
         note.or(places::is_place(&self.shape, field).then_some(places::NOTE))
     }
 

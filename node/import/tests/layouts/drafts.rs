@@ -358,6 +358,21 @@ fn the_reference_may_span_adjacent_rows_but_is_no_firm_and_no_hour() {
 }
 
 #[test]
+fn an_amount_is_not_offered_as_the_reference() {
+    let draft = draft_of(RESULTS, "Acta;Qty;Worth\n98;7310;0.5\n999;4;1820.25\n1000;812;31.5");
+    let reference = draft.fields.iter().find(|it| it.name == "reference").unwrap();
+    let columns = reference.suggested_sources.iter().filter_map(|it| it.column.as_deref());
+    assert_eq!(Vec::from_iter(columns), ["Acta"]);
+}
+
+#[test]
+fn an_unread_column_shows_a_placeholder_that_follows_many_values() {
+    let rows = String::from_iter((0..1_500).map(|at| format!("{at};x\n")));
+    let draft = draft_of(RESULTS, &format!("Qty;b\n{rows}-;x"));
+    assert_eq!(json!(draft.columns[0].codes), json!([["-", ""], ["*", "*"]]));
+}
+
+#[test]
 fn a_column_named_type_is_proposed_as_the_drug_only_if_it_names_drugs() {
     let proposes_drug = |values: &str| {
         let draft = draft_of(RESULTS, &format!("Notice;Type\n{values}"));
