@@ -110,6 +110,7 @@ async fn tables_are_filed_once_and_never_misread() {
 
     one_bad_record_on_a_line_spoils_no_other(&network, &record);
     an_old_table_does_not_undo_a_correction(&network).await;
+    a_reference_that_became_a_float_is_no_new_record(&network).await;
     corrections::only_one_of_two_concurrent_writes_succeeds(&network).await;
     corrections::an_old_list_does_not_undo_a_new_name(&network).await;
 }
@@ -162,4 +163,19 @@ async fn an_old_table_does_not_undo_a_correction(network: &Network) {
     assert_eq!(filed(network, "U-1").await[0].0, 2);
     assert_eq!(import(network, &longer, &["--restore"]).0, Some(0));
     assert_eq!(filed(network, "U-1").await[0].0, 3);
+}
+
+async fn a_reference_that_became_a_float_is_no_new_record(network: &Network) {
+    let table = |references: [&str; 2]| {
+        let rest = ";control;2026-03-14T09:30:00Z;import;1;2022;random;40;goods;A1;080390;1\n";
+        HEADINGS.to_owned() + &references.map(|it| format!("{it}{rest}")).concat()
+    };
+    assert_eq!(import(network, &table(["12", "13.0"]), &[]).1["filed"], 2);
+    for options in [&["--dry-run"][..], &[]] {
+        let (status, report) = import(network, &table(["12.0", "13"]), options);
+        assert_eq!((status, &report["invalid"]), (Some(1), &json!(2)), "{report}");
+        assert!(report.to_string().contains("same number as the reference 13.0"), "{report}");
+    }
+    assert!(filed(network, "12.0").await.is_empty() && filed(network, "13").await.is_empty());
+    assert_eq!(import(network, &table(["12", "13.0"]), &[]).1["unchanged"], 2);
 }

@@ -8,7 +8,7 @@ use precinto_ports::{
     CheckResult, Comparison, FilingError, NodeError, RecordVerdict, Submission, codes,
 };
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
-use precinto_records::{Change, Facts, Problem, Record, RecordType};
+use precinto_records::{Change, Facts, Fault, Problem, Record, RecordType};
 use serde_json::Value;
 
 use self::named_models::NamedModels;
@@ -96,18 +96,49 @@ impl Inner {
         &self,
         ledger_and_keys: (&LedgerState, &IdKeys),
         record: &Record,
-    ) -> Result<(RecordRef, Option<Version<Facts>>), NodeError> {
+    ) -> Result<(RecordRef, Option<Version<Facts>>), FilingError> {
         let reference = record
             .reference()
             .expect("the schema of every notarized record type requires a reference");
-        match self.exchange.locate(ledger_and_keys, record.schema().record_type, reference)? {
+        let record_type = record.schema().record_type;
+        match self.exchange.locate(ledger_and_keys, record_type, reference)? {
+            ReferenceMatch { record, version: None, duplicate: None } => {
+                self.check_other_spelling(ledger_and_keys, record_type, reference)?;
+                Ok((record, None))
+            }
             ReferenceMatch { record, version, duplicate: None } => Ok((record, version)),
             ReferenceMatch { record, duplicate: Some(other), .. } => {
                 let message =
                     format!("the records {} and {other} both have this reference", record.id);
-                Err(NodeError::new("duplicate-reference", message))
+                Err(NodeError::new("duplicate-reference", message).into())
             }
         }
+    }
+
+    /// Refuses a new reference such as `12.0` if the record `12` exists, and the reverse. A tool
+    /// that reads references as numbers adds or removes that ending, and every record of its table
+    /// would be filed a second time.
+    fn check_other_spelling(
+        &self,
+        ledger_and_keys: (&LedgerState, &IdKeys),
+        record_type: RecordType,
+        reference: &str,
+    ) -> Result<(), FilingError> {
+        let digits = reference.strip_suffix(".0").unwrap_or(reference);
+        if !digits.bytes().all(|it| it.is_ascii_digit()) {
+            return Ok(());
+        }
+        let other = if digits == reference { format!("{digits}.0") } else { digits.into() };
+        let version = self.exchange.locate(ledger_and_keys, record_type, &other)?.version;
+        if version.is_none_or(|it| it.withdrawn.is_some()) {
+            return Ok(());
+        }
+        let hint = format!(
+            "is the same number as the reference {other}, which is on record: write {other} to mean \
+             that record, or choose another reference"
+        );
+        let problem = Problem { pointer: "/reference".into(), code: Fault::Contradiction, hint };
+        Err(FilingError::Invalid(vec![problem]))
     }
 
     /// Compares a document with a record whose newest version is `current`. Fails with `not-newest`
