@@ -9,6 +9,7 @@ use crate::{
     evaluation::{Case, LookupBaseline, Test},
     label::{Check, Selection},
     model::logistic,
+    shortfall::{Days, Shortfalls},
     threat::OVERALL,
     training::{FEW_RANDOM_FINDINGS, SampledCase},
 };
@@ -19,6 +20,14 @@ const PERIOD_DIVISORS: [usize; 3] = [1, 2, 4];
 /// A shift does not fit the newer controls if it misses their findings by this many standard
 /// errors.
 const MAX_STANDARD_ERRORS: f64 = 2.58;
+
+/// The random controls that fail the check of the draw. Their hit rate is too low for all
+/// declarations.
+#[derive(Default)]
+pub(crate) struct UnfairDraws {
+    input_indices: BTreeSet<usize>,
+    pub(crate) shortfalls: Vec<Days>,
+}
 
 /// A random control on which a model is calibrated.
 struct CalibrationCase {
@@ -80,7 +89,7 @@ impl TrainingSet {
     /// if either outcome is too rare.
     pub(crate) fn calibrate(&self, model: &mut Model, part: Part) -> Option<Calibration> {
         let head = &model.overall;
-        let unfair_draws = self.unfair_draws.get_or_init(|| self.find_unfair_draws());
+        let unfair_draws = &self.unfair_draws().input_indices;
         let random_cases = self.part(part).filter(|SampledCase { case, input_index, .. }| {
             *case.member == *self.member
                 && (&case.selection, case.check) == (&Selection::Random, Check::Goods)
@@ -104,16 +113,19 @@ impl TrainingSet {
         Some(calibration)
     }
 
-    /// Returns the input indices of the sampled random controls that fail the
-    /// [check of the draw](crate::draws). Their hit rate is too low for all declarations.
-    fn find_unfair_draws(&self) -> BTreeSet<usize> {
+    /// Checks the [draw](crate::draws) of the sampled random controls, once for all models.
+    pub(crate) fn unfair_draws(&self) -> &UnfairDraws {
+        self.unfair_draws.get_or_init(|| self.find_unfair_draws())
+    }
+
+    fn find_unfair_draws(&self) -> UnfairDraws {
         let mut own =
             Vec::from_iter(self.sample.iter().filter(|it| *it.case.member == *self.member));
         let has_model = |it: &&SampledCase| it.case.named_models().next().is_some();
         let has_selection = |it: &&SampledCase| may_be_by_model(&it.case.selection);
         if !own.iter().any(has_selection) || self.selectors.is_empty() && !own.iter().any(has_model)
         {
-            return BTreeSet::new();
+            return UnfairDraws::default();
         }
         own.sort_by_key(|it| (it.case.consignment.day, it.case.seed));
         let presence = &self.presence[self.member.as_str()];
@@ -125,8 +137,12 @@ impl TrainingSet {
             lookup: LookupBaseline::new(std::iter::empty(), &[]),
         };
         let results = self.inputs.iter().map(Input::history_entry);
-        let draws = test.check_draws(&self.selectors, &[], results);
-        draws.among_the_rest.union(&draws.unverifiable).map(|it| own[*it].input_index).collect()
+        let is_complete = self.sample.len() == self.cases().len();
+        let shortfalls = if is_complete { Shortfalls::Search(&[]) } else { Shortfalls::Ignore };
+        let draws = test.check_draws(&self.selectors, &[], shortfalls, results);
+        let unfair = draws.among_the_rest.union(&draws.unverifiable);
+        let input_indices = unfair.map(|it| own[*it].input_index).collect();
+        UnfairDraws { input_indices, shortfalls: draws.shortfalls }
     }
 }
 

@@ -7,6 +7,8 @@
 //! If the draw comes first, some random controls are *high*: they score as the model's selections
 //! do. A long run of random controls without a high one shows a draw among the rest.
 
+mod warnings;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -14,23 +16,16 @@ use std::{
 
 use precinto_protocol::aeo::Date;
 
+pub(crate) use self::warnings::among_the_rest_warning;
+pub use self::warnings::{AMONG_THE_REST, UNCHECKED_DRAW, UNCHECKED_SELECTIONS};
 use crate::{
     Candidate, ControlResult, External, Model, PackedResult,
-    card::Warning,
     evaluation::Case,
     fairness::{IN_USE_DAYS, ModelUse},
     label::Selection,
     sensitivity::{DrawShare, Group, Scores},
+    shortfall::{self, Days, Shortfalls},
 };
-
-/// The code of the warning.
-pub const AMONG_THE_REST: &str = "random-among-the-rest";
-
-/// The code of the warning that the check lacks scores.
-pub const UNCHECKED_DRAW: &str = "unchecked-draw";
-
-/// The code of the warning that a test leaves out controls that a model may have selected.
-pub const UNCHECKED_SELECTIONS: &str = "unchecked-selections";
 
 /// The scores of a model that does not seem to be the selector are tried only on this many random
 /// controls, because fewer often have no high one by chance.
@@ -58,9 +53,6 @@ const SELECTOR_QUANTILE: f64 = 0.9;
 /// On fewer than [`MIN_SELECTIONS`] controls of a kind, such scores cast doubt on the selections if
 /// an unrelated model has at most this chance to give them.
 const MAX_SELECTOR_CHANCE: f64 = 0.001;
-
-/// A warning names the missing scores of at most this many models, so that it fits on a card.
-const MAX_REMEDIES: usize = 2;
 
 /// A control with the score of the selecting model.
 struct Scored {
@@ -97,6 +89,8 @@ pub(crate) struct Draws {
     is_contradicted: bool,
     /// Whether they do so even with the measured share of the draw.
     is_share_measured: bool,
+    /// The days on which the random controls have too few findings for a complete draw.
+    pub(crate) shortfalls: Vec<Days>,
 }
 
 /// Selections that no model's scores explain, and the random controls of their period.
@@ -105,6 +99,8 @@ struct Unexplained<'a> {
     name: Option<&'a str>,
     selected: Vec<usize>,
     random: Vec<usize>,
+    /// A selecting model's scores, by the index of the case.
+    scores: BTreeMap<usize, f64>,
 }
 
 /// Checks the draw of the random controls among `cases`, which are sorted by day. `recompute`
@@ -114,6 +110,7 @@ pub(crate) fn check(
     cases: &[Case<'_>],
     models: &[Candidate],
     tested: &[&Scores],
+    shortfalls: Shortfalls<'_>,
     recompute: impl Fn(&Model) -> Vec<f64>,
 ) -> Draws {
     let supplied =
@@ -219,8 +216,14 @@ pub(crate) fn check(
                 let untested = scoring.iter().filter(|it| model_of(it).is_none());
                 let mut has_selector = false;
                 let mut by_others = selected.clone();
-                for scores in models.iter().map(scores_of).chain(untested.map(|it| stored(it))) {
+                let mut selector_scores = BTreeMap::new();
+                let of_models = models.iter().map(|it| (it.name(), scores_of(it)));
+                for (model, scores) in of_models.chain(untested.map(|it| (*it, stored(it)))) {
                     let is_selector = explains_selections(&scores);
+                    if is_selector || named.contains(model) {
+                        let scored = scores.iter().flatten().flatten();
+                        selector_scores.extend(scored.map(|it| (it.index, it.score)));
+                    }
                     if is_selector || random.len() >= MIN_CONTROLS_FOR_GUESS {
                         mark(&scores, is_selector);
                     }
@@ -269,6 +272,7 @@ pub(crate) fn check(
                         name,
                         selected: by_others,
                         random: random.clone(),
+                        scores: selector_scores,
                     });
                 }
                 unscored.extend(name);
@@ -288,16 +292,10 @@ pub(crate) fn check(
             }
         }
     }
-    for Unexplained { name, mut selected, mut random } in unexplained {
-        selected.retain(|it| !failed_runs.iter().any(|run| run.contains(it)));
-        random.retain(|it| !draws.among_the_rest.contains(it));
-        let group = Group { selected: &selected, random: &random };
-        let Some(doubt) = share.doubt(cases, group, tested) else { continue };
-        draws.is_contradicted = true;
-        draws.is_share_measured |= doubt.is_measured;
-        draws.unverifiable.extend(doubt.random);
-        draws.selections.extend(doubt.selected);
-        draws.unchecked.insert(name.map(String::from));
+    for mut group in unexplained {
+        group.selected.retain(|it| !failed_runs.iter().any(|run| run.contains(it)));
+        group.random.retain(|it| !draws.among_the_rest.contains(it));
+        draws.check_unexplained(cases, group, (&share, shortfalls), tested);
     }
     draws.unverifiable.retain(|it| !draws.among_the_rest.contains(it));
     // The cases of a training do not state yet whether a model was in use.
@@ -312,6 +310,40 @@ pub(crate) fn check(
     draws.undecided.retain(|index| !draws.selections.contains(index) && is_otherwise_fair(index));
     draws.selections.extend(&draws.undecided);
     draws
+}
+
+impl Draws {
+    /// Checks the draw against selections that no scores explain: first by the number of findings,
+    /// and then by the effect of those selections on the `tested` models.
+    fn check_unexplained(
+        &mut self,
+        cases: &[Case<'_>],
+        Unexplained { name, mut selected, mut random, scores }: Unexplained<'_>,
+        (share, shortfalls): (&DrawShare, Shortfalls<'_>),
+        tested: &[&Scores],
+    ) {
+        if let Shortfalls::Search(known) = shortfalls {
+            let group = Group { selected: &selected, random: &random };
+            let found = shortfall::find(cases, group, &scores, share);
+            for days in known.iter().cloned().chain(found) {
+                let is_short = |index: &mut usize| days.contains(&cases[*index].consignment.day);
+                let short = Vec::from_iter(random.extract_if(.., is_short));
+                if !short.is_empty() {
+                    self.unverifiable.extend(short);
+                    self.selections.extend(selected.extract_if(.., is_short));
+                    self.unchecked.insert(name.map(String::from));
+                    self.shortfalls.push(days);
+                }
+            }
+        }
+        let group = Group { selected: &selected, random: &random };
+        let Some(doubt) = share.doubt(cases, group, tested) else { return };
+        self.is_contradicted = true;
+        self.is_share_measured |= doubt.is_measured;
+        self.unverifiable.extend(doubt.random);
+        self.selections.extend(doubt.selected);
+        self.unchecked.insert(name.map(String::from));
+    }
 }
 
 /// A risk system may file a model's selections under another reason, such as `risk-rule`.
@@ -346,106 +378,6 @@ fn selector_level(random: &[Scored]) -> (usize, f64) {
     let mut scores = Vec::from_iter(random.iter().map(|it| it.score));
     let rank = (scores.len() as f64 * SELECTOR_QUANTILE) as usize;
     (rank, *scores.select_nth_unstable_by(rank, f64::total_cmp).1)
-}
-
-impl Draws {
-    /// Returns the warnings that say why the test of a card leaves controls out. The evaluation
-    /// itself reports a draw among the rest.
-    pub(crate) fn card_warnings(&self) -> Vec<Warning> {
-        let unchecked = self.unchecked_warning().filter(|_| !self.unverifiable.is_empty());
-        unchecked.into_iter().chain(self.undecided_warning()).collect()
-    }
-
-    /// Returns a warning if the lack of scores removes controls from a test, or leaves its figures
-    /// open to a draw among the rest.
-    pub(crate) fn unchecked_warning(&self) -> Option<Warning> {
-        let title = |name: &Option<String>| name.clone().unwrap_or("the risk system".into());
-        let selectors = Vec::from_iter(self.unchecked.iter().map(title)).join(" and ");
-        let effect = match self.unverifiable.len() {
-            0 if self.unchecked.is_empty() => return None,
-            0 => "If they were not, the figures hold only for the declarations that were left."
-                .into(),
-            count if self.is_contradicted => format!(
-                "The result depends on that, because the AUC is much lower with those selections than on \
-                 the random controls alone. The {count} random controls therefore do not count as random."
-            ),
-            count => format!("The {count} random controls therefore do not count as random."),
-        };
-        let message = format!(
-            "The node cannot check that the random controls were drawn before the selections of \
-             {selectors}. {effect} {}",
-            self.remedy()
-        );
-        Some(Warning::new(UNCHECKED_DRAW, message))
-    }
-
-    /// Returns the warning for a verdict that leaves out so many random `controls` without a check.
-    pub(crate) fn unverifiable_warning(&self, controls: u64) -> Option<Warning> {
-        let message = format!(
-            "{controls} random controls are left out, because the node cannot check that they were \
-             drawn before the selections. {}",
-            self.remedy()
-        );
-        (controls > 0).then(|| Warning::new(UNCHECKED_DRAW, message))
-    }
-
-    /// Returns the warning for a test that leaves out controls that do not have the reason `model`.
-    pub(crate) fn undecided_warning(&self) -> Option<Warning> {
-        let count = self.undecided.len();
-        if count == 0 {
-            let message = format!(
-                "{} controls with a reason such as risk-rule are left out. A model scores them as \
-                 it would score its own selections, so they cannot test any model fairly. Make \
-                 more random controls.",
-                self.presumed.len()
-            );
-            return (!self.presumed.is_empty())
-                .then(|| Warning::new(UNCHECKED_SELECTIONS, message));
-        }
-        let remedy = match self.missing_scores.is_empty() {
-            true => {
-                "Make more random controls, and file a model's selections with the reason model."
-                    .into()
-            }
-            false => self.remedy(),
-        };
-        let message = format!(
-            "{count} controls are left out, because a model may have selected them under another \
-             reason, such as risk-rule. To decide that, the node needs {MIN_SELECTIONS} such controls \
-             and {MIN_SELECTIONS} scored random controls of the same period. {remedy}"
-        );
-        Some(Warning::new(UNCHECKED_SELECTIONS, message))
-    }
-
-    /// Says which scores are missing, and where to add them.
-    fn remedy(&self) -> String {
-        let describe = |(name, kind): (&String, &&str)| match &self.supplied_model {
-            Some(supplied) if supplied == name => format!(
-                "The file of scores lacks {kind} controls. Add them to the file, because a test with \
-                 a file ignores that model's scores in the control results."
-            ),
-            Some(_) => format!(
-                "The control results lack scores of {name} for {kind} controls. Write the name and \
-                 the score of {name} into every result."
-            ),
-            None => format!(
-                "The control results lack scores of {name} for {kind} controls. Write its name and \
-                 score into every result, or test that model with a file of all its scores."
-            ),
-        };
-        if self.missing_scores.is_empty() {
-            let outlook = match self.is_share_measured {
-                true => "The figures return in a test of the controls after that change.",
-                false => {
-                    "The figures return when a model selects, and every result has its name and score."
-                }
-            };
-            return format!(
-                "Draw the random controls before every other selection, also before rules. {outlook}"
-            );
-        }
-        Vec::from_iter(self.missing_scores.iter().take(MAX_REMEDIES).map(describe)).join(" ")
-    }
 }
 
 /// Returns the names of the models that selected `results`. `None` stands for selections that name
@@ -497,15 +429,4 @@ fn high_level(selected: &[Scored], day: Date) -> f64 {
     let median = *scores.select_nth_unstable_by(nearest.len() / 2, f64::total_cmp).1;
     let lowest_of_day = selected[start..end].iter().map(|it| it.score).reduce(f64::min);
     lowest_of_day.map_or(median, |lowest| median.max(lowest))
-}
-
-/// Returns the warning for a test that leaves out so many random `controls`.
-pub(crate) fn among_the_rest_warning(controls: u64) -> Option<Warning> {
-    let message = format!(
-        "{controls} random controls are left out, because hardly any of them scores as high as the \
-         selections of the model in use. They seem to have been drawn only from the declarations \
-         that the model left, so they cannot show how a model ranks all declarations. The draw must \
-         come first, and a drawn declaration has the reason random even if its score is high."
-    );
-    (controls > 0).then(|| Warning::new(AMONG_THE_REST, message))
 }

@@ -34,6 +34,7 @@ use crate::{
     profile::{DriftInput, MIN_CASES, Profile},
     references::{Currency, Money},
     score::{Scorer, drift_input, predict},
+    shortfall::Shortfalls,
     threat::{HEAD_COUNT, Heads, OVERALL},
     training::FEW_RANDOM_FINDINGS,
 };
@@ -138,7 +139,10 @@ impl TrainingSet {
         let predictions = test.predict_cases(&models, results.clone());
         let tested = models.iter().zip(&predictions).skip(1);
         let tested = Vec::from_iter(tested.map(|(model, it)| TestedModel::built_in(model, it)));
-        let warnings = test.check_draws(&self.selectors, &tested, results).card_warnings();
+        // The test period alone may be too short to show a shortfall.
+        let shortfalls = Shortfalls::Search(&self.unfair_draws().shortfalls);
+        let warnings =
+            test.check_draws(&self.selectors, &tested, shortfalls, results).card_warnings();
         model.profile = test.profile(&predictions[0]);
         let thresholds = self.thresholds(model, &test.cases);
         let Some(holdout) = holdout else { return Ok((None, thresholds, warnings)) };
@@ -238,6 +242,7 @@ impl Test<'_> {
         &mut self,
         selectors: &[Candidate],
         tested: &[TestedModel<'_>],
+        shortfalls: Shortfalls<'_>,
         results: impl Iterator<Item = (Fingerprint, &'r PackedResult)> + Clone,
     ) -> Draws {
         let recompute = |model: &Model| {
@@ -251,7 +256,7 @@ impl Test<'_> {
             }
         };
         let scores = Vec::from_iter(tested.iter().map(|it| &it.scores[..]));
-        let draws = draws::check(&self.cases, selectors, &scores, recompute);
+        let draws = draws::check(&self.cases, selectors, &scores, shortfalls, recompute);
         draws.selections.iter().for_each(|it| self.cases[*it].fairness.is_model_in_use = true);
         for index in draws.among_the_rest.union(&draws.unverifiable) {
             let is_among_the_rest = draws.among_the_rest.contains(index);

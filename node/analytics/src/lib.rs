@@ -69,6 +69,7 @@ mod sampling;
 mod score;
 mod selections;
 mod sensitivity;
+mod shortfall;
 mod snapshot;
 mod stand_in;
 mod threat;

@@ -27,6 +27,7 @@ use crate::{
     label::Selection,
     metrics::{Ranking, estimate_metrics},
     sampling::oldest_to_skip,
+    shortfall::Shortfalls,
     stand_in::objection,
     threat::OVERALL,
     trained::backdated_results_warning,
@@ -267,7 +268,8 @@ fn test_models(
         None => TestedModel::built_in(models[index], &predictions[index]),
     };
     let tested_models = Vec::from_iter((0..candidates.len()).map(tested_model));
-    let draws = test.check_draws(selectors, &tested_models, numbered_results);
+    let draws =
+        test.check_draws(selectors, &tested_models, Shortfalls::Search(&[]), numbered_results);
     let is_stand_in =
         |index: usize| candidates[index].model().is_some_and(|it| !std::ptr::eq(it, models[index]));
     let judge_candidate = |(index, predictions): (usize, &Vec<Prediction>)| {

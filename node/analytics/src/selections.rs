@@ -38,8 +38,8 @@ pub struct Selections {
     pub controls: u64,
     /// Random controls in which an irregularity was found.
     pub findings: u64,
-    /// Random controls that were drawn only from the declarations that a model left. They overstate
-    /// the lift, but still show whether it is above 1.
+    /// Random controls that fail the check of the draw. They may overstate the lift, but still show
+    /// whether it is above 1.
     #[serde(default)]
     pub among_the_rest: u64,
 }
@@ -84,11 +84,8 @@ impl Selections {
         };
         let (controls, findings) = count_cases_and_findings(MAX_AGE_DAYS, &Selection::Random);
         let recent = cases.iter().filter(|(case, _)| age_days(case, cases) < MAX_AGE_DAYS);
-        let random = (
-            controls,
-            findings,
-            recent.filter(|(case, _)| case.fairness.is_among_the_rest).count() as u64,
-        );
+        let random =
+            (controls, findings, recent.filter(|(case, _)| case.is_unfair_draw()).count() as u64);
         // If the recent random controls give no verdict, compare with the random controls on the
         // card. Those are too old to show that the model works, so accept only the verdict
         // `NotBetterThanRandom`.
@@ -128,7 +125,7 @@ impl fmt::Display for Selections {
             0 => Ok(()),
             count => write!(
                 f,
-                " (too low for all declarations, because {count} were drawn only from those that the model left)"
+                " (which may be too low for all declarations, because {count} fail the check of the draw)"
             ),
         }
     }

@@ -5,7 +5,7 @@
 //! with a weight that equals the share of the draw. The scores of a selecting model show that
 //! [share](DrawShare). Without such a model, several shares are tried.
 
-use std::ops::RangeInclusive;
+use std::{collections::BTreeMap, ops::RangeBounds};
 
 use precinto_protocol::aeo::Date;
 
@@ -34,10 +34,38 @@ pub(crate) struct Group<'a> {
 /// controls among them are the drawn share of these declarations.
 #[derive(Default)]
 pub(crate) struct DrawShare {
-    /// The days from the first to the last control that was counted.
-    days: Option<RangeInclusive<Date>>,
-    drawn: u32,
-    total: u32,
+    high_by_day: BTreeMap<Date, Split>,
+}
+
+/// A number of controls, and how many of them were drawn at random.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Split {
+    pub(crate) drawn: u32,
+    pub(crate) total: u32,
+}
+
+impl Split {
+    pub(crate) fn add(&mut self, is_drawn: bool) {
+        *self = self.plus(Split { drawn: is_drawn.into(), total: 1 });
+    }
+
+    pub(crate) fn plus(self, other: Split) -> Split {
+        Split { drawn: self.drawn + other.drawn, total: self.total + other.total }
+    }
+
+    pub(crate) fn share(self) -> f64 {
+        f64::from(self.drawn) / f64::from(self.total.max(1))
+    }
+
+    /// Returns the standard errors by which this share is below that of `other`.
+    pub(crate) fn errors_below(self, other: Split) -> f64 {
+        let pooled = self.plus(other).share();
+        let inverse_sizes = 1.0 / f64::from(self.total) + 1.0 / f64::from(other.total);
+        let errors =
+            (other.share() - self.share()) / (pooled * (1.0 - pooled) * inverse_sizes).sqrt();
+        // Without controls of both kinds, the shares cannot differ.
+        if errors.is_nan() { 0.0 } else { errors }
+    }
 }
 
 /// The controls of a [`Group`] whose draw decides a test.
@@ -51,10 +79,12 @@ pub(crate) struct Doubt {
 impl DrawShare {
     /// Counts a control that has a high score of the selecting model.
     pub(crate) fn count(&mut self, day: Date, is_drawn: bool) {
-        let days = self.days.take().unwrap_or(day..=day);
-        self.days = Some(day.min(*days.start())..=day.max(*days.end()));
-        self.drawn += u32::from(is_drawn);
-        self.total += 1;
+        self.high_by_day.entry(day).or_default().add(is_drawn);
+    }
+
+    /// Returns the controls with high scores on some days.
+    pub(crate) fn split(&self, days: impl RangeBounds<Date>) -> Split {
+        self.high_by_day.range(days).map(|(_, it)| *it).fold(Split::default(), Split::plus)
     }
 
     /// Returns the controls of `group` on whose draw a conclusion about the `tested` models
@@ -66,10 +96,14 @@ impl DrawShare {
         group: Group<'_>,
         tested: &[&Scores],
     ) -> Option<Doubt> {
-        let weight = (self.total + self.drawn / 2).checked_div(self.drawn);
-        let days = self.days.as_ref().filter(|_| weight.is_some());
-        let is_measured =
-            |index: &usize| days.is_some_and(|it| it.contains(&cases[*index].consignment.day));
+        let Split { drawn, total } = self.split(..);
+        let weight = (total + drawn / 2).checked_div(drawn);
+        let is_measured = |index: &usize| {
+            let day = cases[*index].consignment.day;
+            weight.is_some()
+                && self.high_by_day.range(..=day).next().is_some()
+                && self.high_by_day.range(day..).next().is_some()
+        };
         let split = |all: &[usize]| all.iter().copied().partition::<Vec<_>, _>(is_measured);
         let (measured_selected, selected) = split(group.selected);
         let (measured_random, random) = split(group.random);

@@ -13,6 +13,7 @@ use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
 use crate::{
     Candidate, ControlResult, Currency, Features, Fingerprint, Head, History, Model, ModelError,
     PackedResult, Parameters, References, Threat, Window,
+    calibration::UnfairDraws,
     card::Calibration,
     cases::cases,
     fields::FieldPresence,
@@ -141,7 +142,7 @@ pub struct TrainingSet {
     /// Built-in models that have selected controls, for the check of the [draw](crate::draws).
     pub(crate) selectors: Vec<Candidate>,
     /// The input indices of the sampled random controls that fail that check.
-    pub(crate) unfair_draws: OnceLock<BTreeSet<usize>>,
+    pub(crate) unfair_draws: OnceLock<UnfairDraws>,
 }
 
 impl TrainingSet {

@@ -324,7 +324,7 @@ impl Judgement {
             let unfair_draws = cases.iter().filter(|(case, _)| case.is_unfair_draw()).count();
             if unfair_draws > 0 {
                 summary = format!(
-                    "{unfair_draws} random controls do not count, because they may come only from the declarations that a model had left. {summary}"
+                    "{unfair_draws} random controls do not count, because they may come only from the declarations that other selections had left. {summary}"
                 );
             }
             let mut results = cases.iter().filter_map(|(case, _)| case.result);

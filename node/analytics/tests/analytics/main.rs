@@ -1,6 +1,7 @@
 //! Training, scoring and model files, on synthetic samples.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
+mod beside_rules;
 mod cases;
 mod features;
 mod files;

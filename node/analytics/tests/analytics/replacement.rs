@@ -22,7 +22,7 @@ const IRREGULAR_SHARE: f64 = 0.04;
 /// deviations, that give these AUCs.
 const AUC_70: f64 = 0.742;
 const AUC_75: f64 = 0.954;
-const AUC_90: f64 = 1.812;
+pub(crate) const AUC_90: f64 = 1.812;
 
 pub(crate) struct Generator(pub(crate) u64);
 
@@ -39,12 +39,17 @@ impl Generator {
     }
 
     /// Returns a normally distributed score, scaled into the range from 0 to 1.
-    fn score(&mut self, distance: f64, is_irregular: bool) -> f64 {
+    pub(crate) fn score(&mut self, distance: f64, is_irregular: bool) -> f64 {
         0.5 + (self.normal() + distance * f64::from(is_irregular)) / 20.0
     }
 }
 
-fn control(number: u32, day: u32, is_irregular: bool, selection: (&str, &str, f64)) -> Value {
+pub(crate) fn control(
+    number: u32,
+    day: u32,
+    is_irregular: bool,
+    selection: (&str, &str, f64),
+) -> Value {
     let (reason, model, score) = selection;
     let mut control = result(number, day, 0, is_irregular);
     control["selection"] =
@@ -52,7 +57,7 @@ fn control(number: u32, day: u32, is_irregular: bool, selection: (&str, &str, f6
     control
 }
 
-fn external(
+pub(crate) fn external(
     name: &str,
     judged_from_ms: u64,
     test: Option<Evaluation>,
@@ -62,7 +67,7 @@ fn external(
     (Vec::new(), ModelDescription::External(model))
 }
 
-fn review(
+pub(crate) fn review(
     history: &History,
     models: Vec<(Vec<u8>, ModelDescription)>,
     scores: Option<&BTreeMap<Fingerprint, f64>>,
@@ -73,7 +78,7 @@ fn review(
         .unwrap()
 }
 
-fn history(controls: &[Value]) -> History {
+pub(crate) fn history(controls: &[Value]) -> History {
     history_of(&Vec::from_iter(controls.iter().map(|it| input(OWN, it))))
 }
 
@@ -315,52 +320,6 @@ fn a_verdict_that_depends_on_the_draw_of_an_unknown_selector_is_withheld() {
         // The challenger is blind to the selections' fraud, so its AUC is either 0.9 or about 0.7.
         assert_eq!(judge(selection, 0.0), withheld, "{selection}");
     }
-}
-
-/// Simulates 120 days in which rules find 40 % of the fraud, to which `old/1` is blind. The model
-/// has an AUC of 0.9 on the other fraud, and so 0.74 on all declarations. From `model_from` on, it
-/// selects with the reason `model_reason`. Returns the test of `old/1`.
-fn test_beside_rules(
-    is_draw_first: fn(u32) -> bool,
-    (model_from, model_reason): (u32, &str),
-) -> Review {
-    let mut generator = Generator(3);
-    let mut controls = Vec::new();
-    for number in 0..24_000 {
-        let day = number / 200;
-        let is_by_rule = generator.uniform() < 0.06;
-        let is_irregular = generator.uniform() < if is_by_rule { 0.9 } else { 0.09 };
-        let score = generator.score(AUC_90, is_irregular && !is_by_rule);
-        let reason = match (generator.uniform() < 0.1, is_by_rule) {
-            (true, _) if !is_by_rule || is_draw_first(day) => "random",
-            (_, true) => "risk-rule",
-            _ if score > 0.585 && day >= model_from => model_reason,
-            _ => continue,
-        };
-        controls.push(control(number, day, is_irregular, (reason, "old/1", score)));
-    }
-    review(&history(&controls), vec![external("old/1", 1, None)], None)
-}
-
-#[test]
-fn a_draw_after_the_rules_gives_no_figures_although_it_precedes_the_model() {
-    let auc_at_border = |review: &Review| {
-        let random = review.models[0].evaluation.as_ref()?.random.as_ref()?;
-        Some(random.metrics.as_ref()?.auc.value.0)
-    };
-    let is_true =
-        |review: &Review| auc_at_border(review).is_some_and(|it| (it - 0.74).abs() < 0.05);
-    let warns = |review: &Review| codes(review.warnings.clone()).contains(&"unchecked-draw".into());
-    for reason in ["model", "risk-rule"] {
-        let draw_first = test_beside_rules(|_| true, (0, reason));
-        assert!(is_true(&draw_first) && !warns(&draw_first), "{reason}");
-        let rules_first = test_beside_rules(|_| false, (0, reason));
-        assert_eq!((auc_at_border(&rules_first), warns(&rules_first)), (None, true), "{reason}");
-    }
-    // The controls count from the day on which the draw comes first, and the model selects.
-    let corrected = test_beside_rules(|day| day >= 60, (60, "model"));
-    assert!(is_true(&corrected) && warns(&corrected), "{:?}", auc_at_border(&corrected));
-    assert!(corrected.from.starts_with("2025-03"), "{}", corrected.from);
 }
 
 /// Returns one day's controls: `selected` ones with high scores, and `random` ones with low scores.

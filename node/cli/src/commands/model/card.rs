@@ -195,7 +195,7 @@ pub(super) fn random_control_summary(
     Some(match metrics.as_ref().and_then(|it| Some((it.auc, it.at_percent(BUDGET_PERCENT)?))) {
         None if *left_out > 0 => format!(
             "The accuracy at the border is unknown. {left_out} random controls seem to be drawn only from the declarations \
-             that a model left."
+             that other selections left."
         ),
         None if *cases == 0 && warnings.iter().any(|it| it.code == UNCHECKED_DRAW) => {
             "The accuracy at the border is unknown. The node cannot check how the random controls were drawn.".into()

@@ -123,7 +123,7 @@ pub(super) fn describe_cases(review: &Review) -> String {
     match left_out {
         0 => tested,
         _ => format!(
-            "{tested} Left out: {left_out} controls that a model may have selected, or that may come only from the declarations that a model had left."
+            "{tested} Left out: {left_out} controls that a model may have selected, or that may come only from the declarations that other selections had left."
         ),
     }
 }

@@ -1,0 +1,134 @@
+//! Explains why a test leaves controls out, and what the member can do about it.
+
+use super::{Draws, MIN_SELECTIONS};
+use crate::card::Warning;
+
+/// The code of the warning.
+pub const AMONG_THE_REST: &str = "random-among-the-rest";
+
+/// The code of the warning that the check lacks scores.
+pub const UNCHECKED_DRAW: &str = "unchecked-draw";
+
+/// The code of the warning that a test leaves out controls that a model may have selected.
+pub const UNCHECKED_SELECTIONS: &str = "unchecked-selections";
+
+/// A warning names the missing scores of at most this many models, so that it fits on a card.
+const MAX_REMEDIES: usize = 2;
+
+impl Draws {
+    /// Returns the warnings that say why the test of a card leaves controls out. The evaluation
+    /// itself reports a draw among the rest.
+    pub(crate) fn card_warnings(&self) -> Vec<Warning> {
+        let unchecked = self.unchecked_warning().filter(|_| !self.unverifiable.is_empty());
+        unchecked.into_iter().chain(self.undecided_warning()).collect()
+    }
+
+    /// Returns a warning if the lack of scores removes controls from a test, or leaves its figures
+    /// open to a draw among the rest.
+    pub(crate) fn unchecked_warning(&self) -> Option<Warning> {
+        let title = |name: &Option<String>| name.clone().unwrap_or("the risk system".into());
+        let selectors = Vec::from_iter(self.unchecked.iter().map(title)).join(" and ");
+        let effect = match self.unverifiable.len() {
+            0 if self.unchecked.is_empty() => return None,
+            0 => "If they were not, the figures hold only for the declarations that were left."
+                .into(),
+            count if !self.shortfalls.is_empty() => format!(
+                "They seem to have been drawn afterwards, because they have fewer findings than a complete \
+                 draw would have taken from those selections alone. The {count} random controls of that \
+                 period therefore do not count as random."
+            ),
+            count if self.is_contradicted => format!(
+                "The result depends on that, because the AUC is much lower with those selections than on \
+                 the random controls alone. The {count} random controls therefore do not count as random."
+            ),
+            count => format!("The {count} random controls therefore do not count as random."),
+        };
+        let message = format!(
+            "The node cannot check that the random controls were drawn before the selections of \
+             {selectors}. {effect} {}",
+            self.remedy()
+        );
+        Some(Warning::new(UNCHECKED_DRAW, message))
+    }
+
+    /// Returns the warning for a verdict that leaves out so many random `controls` without a check.
+    pub(crate) fn unverifiable_warning(&self, controls: u64) -> Option<Warning> {
+        let message = format!(
+            "{controls} random controls are left out, because the node cannot check that they were \
+             drawn before the selections. {}",
+            self.remedy()
+        );
+        (controls > 0).then(|| Warning::new(UNCHECKED_DRAW, message))
+    }
+
+    /// Returns the warning for a test that leaves out controls that do not have the reason `model`.
+    pub(crate) fn undecided_warning(&self) -> Option<Warning> {
+        let count = self.undecided.len();
+        if count == 0 {
+            let message = format!(
+                "{} controls with a reason such as risk-rule are left out. A model scores them as \
+                 it would score its own selections, so they cannot test any model fairly. Make \
+                 more random controls.",
+                self.presumed.len()
+            );
+            return (!self.presumed.is_empty())
+                .then(|| Warning::new(UNCHECKED_SELECTIONS, message));
+        }
+        let remedy = match self.missing_scores.is_empty() {
+            true => {
+                "Make more random controls, and file a model's selections with the reason model."
+                    .into()
+            }
+            false => self.remedy(),
+        };
+        let message = format!(
+            "{count} controls are left out, because a model may have selected them under another \
+             reason, such as risk-rule. To decide that, the node needs {MIN_SELECTIONS} such controls \
+             and {MIN_SELECTIONS} scored random controls of the same period. {remedy}"
+        );
+        Some(Warning::new(UNCHECKED_SELECTIONS, message))
+    }
+
+    /// Says which scores are missing, and where to add them.
+    fn remedy(&self) -> String {
+        let describe = |(name, kind): (&String, &&str)| match &self.supplied_model {
+            Some(supplied) if supplied == name => format!(
+                "The file of scores lacks {kind} controls. Add them to the file, because a test with \
+                 a file ignores that model's scores in the control results."
+            ),
+            Some(_) => format!(
+                "The control results lack scores of {name} for {kind} controls. Write the name and \
+                 the score of {name} into every result."
+            ),
+            None => format!(
+                "The control results lack scores of {name} for {kind} controls. Write its name and \
+                 score into every result, or test that model with a file of all its scores."
+            ),
+        };
+        if self.missing_scores.is_empty() {
+            let outlook = match self.is_share_measured || !self.shortfalls.is_empty() {
+                true => {
+                    "The controls after that change count again, once the node can tell them apart."
+                }
+                false => {
+                    "The figures return when a model selects, and every result has its name and score."
+                }
+            };
+            return format!(
+                "Draw the random controls before every other selection, also before rules. {outlook}"
+            );
+        }
+        Vec::from_iter(self.missing_scores.iter().take(MAX_REMEDIES).map(describe)).join(" ")
+    }
+}
+
+/// Returns the warning for a test that leaves out so many random `controls`.
+pub(crate) fn among_the_rest_warning(controls: u64) -> Option<Warning> {
+    let message = format!(
+        "{controls} random controls are left out, because hardly any of them scores as high as the \
+         selections of a model or of rules. They seem to have been drawn only from the declarations \
+         that were left, so they cannot show how a model ranks all declarations. The draw must \
+         come first, and a drawn declaration has the reason random even if its score is high."
+    );
+    (controls > 0).then(|| Warning::new(AMONG_THE_REST, message))
+}
