@@ -6,7 +6,7 @@ use precinto_protocol::hash::sha256;
 use precinto_tabular::{Cell, Row};
 
 use super::conveyances;
-use crate::{Binding, Notice, mapping::label, problem::Examples};
+use crate::{Binding, Notice, RowError, mapping::label, problem::Examples};
 
 /// Number of hexadecimal digits in a reference. With 80 bits, collisions do not occur in practice.
 const HEX_DIGITS: usize = 20;
@@ -60,6 +60,22 @@ pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
     let warning = "a change in these columns files a row a second time, because they are in the reference's `digest` but are \
                    not imported; removing them from it changes every reference";
     not_imported.notice("unread-in-reference", warning)
+}
+
+/// Refuses a row that seems to be no record, such as a footer. In other tables, the missing
+/// reference reveals such a row, but a derived reference and constants would complete it.
+pub(super) fn check_row(binding: &Binding, row: &Row) -> Option<RowError> {
+    let imported = binding.fields.iter().filter(|it| it.hashed_columns().is_none());
+    let mut columns = imported.flat_map(|it| it.columns()).peekable();
+    let reason = if row.looks_like_total() {
+        "the row seems to be a total"
+    } else if columns.peek().is_some() && columns.all(|it| row.cells[*it].is_empty()) {
+        "the row has no value in any imported column"
+    } else {
+        return None;
+    };
+    let hint = "delete the row, or leave it out with the other invalid rows";
+    Some(RowError::for_row(binding.place(row), reason, hint).coded("missing"))
 }
 
 impl ReferenceGenerator {

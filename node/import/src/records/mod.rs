@@ -12,6 +12,7 @@ mod places;
 mod proposing;
 mod rivals;
 mod shape;
+mod spellings;
 #[cfg(test)]
 mod tests;
 mod tree;
@@ -44,6 +45,7 @@ pub use self::{
     exported::{Export, ExportedRow},
     listing::ExportLine,
     rivals::find_conflicts,
+    spellings::{other_spellings, without_zero_fractions},
     units::{AmountColumn, Measure, UnitChoice, UnitQuestion},
 };
 use crate::{
@@ -326,7 +328,9 @@ impl RecordAssembler {
         if row.kind == RowKind::Note || self.layout.binding.skips(&row) {
             return None;
         }
+        let mut no_record_error = None;
         if let Some(reference_generator) = self.reference_generator.as_mut() {
+            no_record_error = derived::check_row(&self.layout.binding, &row);
             reference_generator.append(&self.layout.binding, &mut row);
         }
         let row = &row;
@@ -347,7 +351,7 @@ impl RecordAssembler {
         }
         let finished = self.group.take_if(|it| reference.is_none() || it.reference != reference);
         let mut group = self.group.take().unwrap_or_else(|| self.start_group(reference, place));
-        group.errors.extend(current_error);
+        group.errors.extend(current_error.into_iter().chain(no_record_error));
         self.tally.sample(&self.layout.units, &self.layout.binding, row);
         group.add(place, self.layout.tree(row, &mut self.doubts, &mut self.tally));
         self.group = Some(group);
@@ -370,14 +374,19 @@ impl RecordAssembler {
     fn start_group(&mut self, reference: Option<String>, place: Place) -> Group {
         let mut group = Group::new(reference, place);
         let Some(reference) = &group.reference else { return group };
+        // Declarations are not stored, so two spellings of a reference do no harm there.
+        let key = match self.layout.has_declarations {
+            true => reference.clone(),
+            false => without_zero_fractions(reference),
+        };
         let digest =
-            *sha256(&[reference.as_bytes()]).as_bytes().first_chunk().expect("a hash has 32 bytes");
+            *sha256(&[key.as_bytes()]).as_bytes().first_chunk().expect("a hash has 32 bytes");
         let first = *self.first_places.entry(digest).or_insert(place);
         if first != place {
             self.summary.incomplete.insert(first);
             let reason = format!("is also on line {first}, so neither row is used");
-            let hint =
-                "sort the table by this column: only adjacent rows are merged into one record";
+            let hint = "sort the table by this column: only adjacent rows are merged into one record, and \
+                 only if their references are written alike";
             let column = &self.columns[self.layout.key_index];
             let error = misread(reason, hint).with_code("repeated-reference");
             group.errors.push(RowError::for_cell(place, column, reference, error));

@@ -6,7 +6,7 @@ use precinto_protocol::hash::{Hash, sha256};
 use precinto_records::{RecordType, with_normalized_number};
 use serde_json::Value;
 
-use super::layout::key_field_of;
+use super::{layout::key_field_of, spellings::without_zero_fractions};
 
 /// A document's hashes and position. Sorting makes documents with the same reference adjacent.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -31,7 +31,7 @@ pub fn find_conflicts<'a, Position: Copy + Ord>(
             RecordType::Aeo => serde_json::from_str(&with_normalized_number(text)).ok()?,
             _ => serde_json::from_str(text).ok()?,
         };
-        let reference = document.pointer(&reference_pointer)?.as_str()?;
+        let reference = without_zero_fractions(document.pointer(&reference_pointer)?.as_str()?);
         Some(HashedDocument {
             reference_hash: sha256(&[reference.as_bytes()]),
             content_hash: sha256(&[document.to_string().as_bytes()]),

@@ -25,6 +25,26 @@ const TOTAL_LABELS: [&str; 14] = [
     "합계",
 ];
 
+/// Whether a cell can be a sum: it has no word and no date.
+fn is_sum(cell: &Cell) -> bool {
+    match cell {
+        Cell::Text(text) => {
+            !text.contains(|character: char| character.is_alphabetic() || "/-".contains(character))
+        }
+        other => !matches!(other, Cell::Time(_)),
+    }
+}
+
+impl Row {
+    /// Whether the row has a label such as `Total`, followed only by sums. Such a row is a note
+    /// only if it is below the table, and mostly empty.
+    pub fn looks_like_total(&self) -> bool {
+        let mut values = self.cells.iter().filter(|it| !it.is_empty());
+        values.next().is_some_and(|label| TOTAL_LABELS.contains(&fold(label.text()).as_str()))
+            && values.all(is_sum)
+    }
+}
+
 /// Builds the rows below the headings. A line that looks like a note is buffered, because it is a
 /// note only if no data follows.
 pub(crate) struct Body {
@@ -122,12 +142,6 @@ impl Body {
             return false;
         }
         if TOTAL_LABELS.contains(&fold(text).as_str()) {
-            let is_sum = |cell: &Cell| match cell {
-                Cell::Text(text) => !text.contains(|character: char| {
-                    character.is_alphabetic() || "/-".contains(character)
-                }),
-                other => !matches!(other, Cell::Time(_)),
-            };
             return columns > 2 && values.all(is_sum);
         }
         let is_set_apart = line.number > previous_row_end + 1

@@ -178,4 +178,15 @@ async fn a_reference_that_became_a_float_is_no_new_record(network: &Network) {
     }
     assert!(filed(network, "12.0").await.is_empty() && filed(network, "13").await.is_empty());
     assert_eq!(import(network, &table(["12", "13.0"]), &[]).1["unchanged"], 2);
+
+    let withdraw = ["--account", "supervisor", "record", "withdraw", "control-result"];
+    let filter = RecordFilter { reference: Some("12".into()), ..RecordFilter::default() };
+    let found =
+        network.client(1).find_records("control-result", &filter, None, None).await.unwrap();
+    let id = found.records[0].id.to_string();
+    let withdrawal = run(network, &[&withdraw[..], &[&id, "--reason", "rights"]].concat());
+    assert!(withdrawal.status.success(), "{withdrawal:?}");
+    let (_, report) = import(network, &table(["12.0", "13.0"]), &["--skip-bad"]);
+    assert!(report.to_string().contains("12, which was withdrawn"), "{report}");
+    assert!(filed(network, "12.0").await.is_empty());
 }

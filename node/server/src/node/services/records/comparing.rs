@@ -4,6 +4,7 @@
 mod named_models;
 
 use precinto_exchange::IdKeys;
+use precinto_import::records::other_spellings;
 use precinto_ports::{
     CheckResult, Comparison, FilingError, NodeError, RecordVerdict, Submission, codes,
 };
@@ -124,21 +125,25 @@ impl Inner {
         record_type: RecordType,
         reference: &str,
     ) -> Result<(), FilingError> {
-        let digits = reference.strip_suffix(".0").unwrap_or(reference);
-        if !digits.bytes().all(|it| it.is_ascii_digit()) {
-            return Ok(());
+        for other in other_spellings(reference) {
+            let found = self.exchange.locate(ledger_and_keys, record_type, &other)?;
+            let Some(version) = found.version else { continue };
+            let consequence = match version.withdrawn {
+                Some(_) => "was withdrawn, and a withdrawal is final".into(),
+                None => format!(
+                    "is on record: write the reference as the text {other}, and save the table's \
+                     references as text"
+                ),
+            };
+            let hint = format!("is the same number as the reference {other}, which {consequence}");
+            let pointer = "/reference".into();
+            return Err(FilingError::Invalid(vec![Problem {
+                pointer,
+                code: Fault::Contradiction,
+                hint,
+            }]));
         }
-        let other = if digits == reference { format!("{digits}.0") } else { digits.into() };
-        let version = self.exchange.locate(ledger_and_keys, record_type, &other)?.version;
-        if version.is_none_or(|it| it.withdrawn.is_some()) {
-            return Ok(());
-        }
-        let hint = format!(
-            "is the same number as the reference {other}, which is on record: write {other} to mean \
-             that record, or choose another reference"
-        );
-        let problem = Problem { pointer: "/reference".into(), code: Fault::Contradiction, hint };
-        Err(FilingError::Invalid(vec![problem]))
+        Ok(())
     }
 
     /// Compares a document with a record whose newest version is `current`. Fails with `not-newest`

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use precinto_exchange::{Entry, IdKeys, Opening, Proposal, VersionRef};
-use precinto_import::records::find_conflicts;
+use precinto_import::records::{find_conflicts, without_zero_fractions};
 use precinto_ports::{
     AcceptedChange, FilingError, NodeError, OfficerCall, RecordVerdict, Submission,
 };
@@ -59,11 +59,11 @@ fn refuse_conflicts(
     validation_results: &mut [Result<Record, FilingError>],
 ) {
     let mut counts = BTreeMap::<&str, usize>::new();
-    let references: Vec<Option<&str>> =
-        validation_results.iter().map(|it| it.as_ref().ok()?.reference()).collect();
+    let references = validation_results.iter().map(|it| it.as_ref().ok()?.reference());
+    let references = Vec::from_iter(references.map(|it| it.map(without_zero_fractions)));
     references.iter().flatten().for_each(|it| *counts.entry(it).or_default() += 1);
-    let repeated =
-        (0..documents.len()).filter(|index| references[*index].is_some_and(|it| counts[it] > 1));
+    let repeated = (0..documents.len())
+        .filter(|index| references[*index].as_deref().is_some_and(|it| counts[it] > 1));
     for (index, other) in find_conflicts(
         record_type,
         repeated.map(|index| (index, documents[index].document.as_str())),
