@@ -43,8 +43,8 @@ draft = true
 
 const STATED_UNITS: &str = "
 # Each column of masses, quantities or money needs a scale, which states its unit. A mass has scale = 0 for kilograms,
-# 3 for tonnes, or -3 for grams. Other amounts have 0, or 3 for thousands. A column needs no scale if its heading is the
-# name of its field, or if another column has its units.
+# 3 for tonnes, or -3 for grams. Other amounts have 0, 3 for thousands, or 6 for millions. A column needs no scale if its
+# heading is the name of its field, or if another column has its units. Numbers with more than 9 decimals also need round = 9.
 stated_units = true
 ";
 

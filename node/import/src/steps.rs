@@ -141,12 +141,7 @@ impl Steps {
             cell = typed_number(&format!("{}e{scale}", spelling.decimal(&cell)?));
         }
         if let Some(decimals) = round.map(usize::from) {
-            let decimal_text = spelling.decimal(&cell)?;
-            let needs_rounding =
-                decimal_text.split_once('.').is_some_and(|(_, it)| it.len() > decimals);
-            let number =
-                decimal_text.parse::<f64>().ok().filter(|it| needs_rounding && it.abs() < 1e15);
-            cell = Cell::Number(number.map_or(decimal_text, |it| format!("{it:.decimals$}")));
+            cell = Cell::Number(rounded(&spelling.decimal(&cell)?, decimals));
         }
         Ok(match prefix {
             Some(prefix) => Cell::Text(format!("{prefix}{}", cell.text())),
@@ -256,6 +251,25 @@ impl Steps {
             None => Err(misread("has no translation", "add the value to `codes` in the mapping")
                 .with_code("no-translation")),
         }
+    }
+}
+
+/// Rounds a plain decimal number as a spreadsheet does: a half goes away from zero. A float would
+/// round 1.015 down, because it cannot hold that number exactly.
+fn rounded(number: &str, decimals: usize) -> String {
+    let Some(point) = number.find('.') else { return number.into() };
+    let Some(next_digit) = number.as_bytes().get(point + 1 + decimals) else {
+        return number.into();
+    };
+    let kept = number[..point + 1 + decimals].trim_end_matches('.');
+    if *next_digit < b'5' {
+        return kept.into();
+    }
+    let (head, nines) = kept.split_at(kept.trim_end_matches(['9', '.']).len());
+    let zeros = nines.replace('9', "0");
+    match head.bytes().last().filter(u8::is_ascii_digit) {
+        Some(digit) => format!("{}{}{zeros}", &head[..head.len() - 1], char::from(digit + 1)),
+        None => format!("{head}1{zeros}"),
     }
 }
 

@@ -39,7 +39,17 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         }
         Kind::Format { format } if format.starts_with("date") && is_before_1970(value) => (
             Fault::WrongForm,
-            format!("{}: the year must be 1970 or later", format_for_hint(value)),
+            format!(
+                "{}: the year must be 1970 or later, and that of the recorded event 1990 or later",
+                format_for_hint(value)
+            ),
+        ),
+        Kind::Pattern { pattern } if pattern.contains("{1,9}") && has_ten_decimals(value) => (
+            Fault::WrongForm,
+            format!(
+                "{} has more than 9 decimals: round it, in an import with `round = 9` in the mapping",
+                format_for_hint(value)
+            ),
         ),
         Kind::Pattern { .. } | Kind::Format { .. } => {
             (Fault::WrongForm, format!("{}: {}", format_for_hint(value), expected()))
@@ -80,6 +90,11 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
 
 /// Returns whether a string starts like a date that the ledger cannot represent. Older systems
 /// write 1900-01-01 for "unknown".
+fn has_ten_decimals(value: &Value) -> bool {
+    let fraction = value.as_str().and_then(|it| it.split_once('.')).map(|(_, fraction)| fraction);
+    fraction.is_some_and(|it| it.len() >= 10 && it.bytes().all(|digit| digit.is_ascii_digit()))
+}
+
 fn is_before_1970(value: &Value) -> bool {
     let year = value.as_str().and_then(|it| it.split_once('-')).map(|(year, _)| year);
     year.is_some_and(|digits| {

@@ -121,6 +121,37 @@ fn only_the_noise_of_floats_is_rounded() {
 }
 
 #[test]
+fn a_mapping_rounds_decimal_halves_upwards() {
+    let round = |decimals: u8, cells: &[&str], expected: &[&str]| {
+        let mapping = format!(
+            "fields.'lines/net_mass' = {{ column = 'lines/net_mass', round = {decimals} }}"
+        );
+        assert_eq!(column("lines/net_mass", cells, &mapping).values(MASS), expected);
+    };
+    round(2, &["1.015", "0.125", "2.6749", "1.5", "7"], &["1.02", "0.13", "2.67", "1.5", "7"]);
+    round(
+        2,
+        &["0.995", "99.999", "1234567890123456.785"],
+        &["1.00", "100.00", "1234567890123456.79"],
+    );
+    round(0, &["0.4", "9.5", "18.50"], &["0", "10", "19"]);
+}
+
+#[test]
+fn two_spellings_of_a_number_are_not_two_references() {
+    let read = results("reference,office\n31,A\n32,A\n31.0,A\n32.1,A", "");
+    assert_refused(&read.errors, &[4], "is also on line 2");
+}
+
+#[test]
+fn a_derived_reference_makes_no_record_of_a_footer() {
+    let mapping = "fields = { reference.digest = ['lines/net_mass'] }";
+    let table = "Goods,lines/net_mass,Other\nRice,5,1\nTotal,7,x\nTotal:,12,1\nRow count,,2";
+    let read = results(table, mapping);
+    assert_refused(&read.errors, &[4, 5], "the row ");
+}
+
+#[test]
 fn placeholders_are_no_values_whatever_the_steps() {
     for step in ["pad = 3", "take = 2", "prefix = 'A'", "codes = { '*' = '*' }"] {
         let mapping = format!("fields.office = {{ column = 'c', {step} }}");

@@ -99,6 +99,10 @@ fn hints_say_what_to_write() {
         "\"6\" is not in the list transport-modes: 1, 2, 3, 4, 5, 7, 8, 9; see precinto record codes \
          transport-modes"
     );
+    let good = &texts(&folder(RecordType::ControlResult).join("good"))["rice-as-declared"];
+    let text = good.replacen("\"24000\"", "\"1.0123456789\"", 1);
+    let problems = checker().check(schema, text.as_bytes(), now_ms()).unwrap_err();
+    assert!(problems.iter().any(|it| it.hint.contains("has more than 9 decimals")), "{problems:?}");
 }
 
 #[test]

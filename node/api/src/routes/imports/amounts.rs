@@ -15,7 +15,7 @@ pub(crate) struct ImportAmountAnswer {
     written: String,
     /// The amount that `written` is read as.
     read_as: ImportMeasureAnswer,
-    /// The largest amount in each unit, for up to 10 units.
+    /// The largest amount in each unit, for up to 100 units.
     largest: Vec<ImportMeasureAnswer>,
     /// All of the above as a human-readable sentence.
     #[schema(example = "Weight: 412 is read as 412 kg; the largest is 9,800 kg")]

@@ -13,7 +13,7 @@ use super::{
 use crate::{Binding, binding::BoundField, problem::shortened, records::Summary};
 
 /// Maximum number of a column's units for which the largest amount is reported.
-const MAX_UNITS: usize = 10;
+const MAX_UNITS: usize = 100;
 
 /// An amount as a record has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
