@@ -6,8 +6,9 @@ use crate::{
     Input, Model, Part, TrainingSet,
     card::Calibration,
     draws::may_be_by_model,
-    evaluation::{Case, LookupBaseline, Test},
+    evaluation::{Case, Test},
     label::{Check, Selection},
+    lookup::LookupBaseline,
     model::logistic,
     shortfall::{Days, Shortfalls},
     threat::OVERALL,
@@ -106,8 +107,14 @@ impl TrainingSet {
         };
         let mut random_cases = Vec::from_iter(random_cases);
         random_cases.sort_by_key(|it| (it.case.consignment.day, it.case.seed));
-        let (shift, calibration) =
-            current_shift(&Vec::from_iter(random_cases.into_iter().map(score_case)))?;
+        let Some((shift, calibration)) =
+            current_shift(&Vec::from_iter(random_cases.into_iter().map(score_case)))
+        else {
+            // A holdout model may have only unfair draws. Its mean score on the card would then be
+            // far above that of the model, which the later controls calibrate.
+            let lacks_fair_draws = part == Part::BeforeTest && !unfair_draws.is_empty();
+            return lacks_fair_draws.then(|| self.calibrate(model, Part::All)).flatten();
+        };
         let threats = model.threats.iter_mut().map(|(_, head)| head);
         threats.chain([&mut model.overall]).for_each(|head| head.0.base_score += shift);
         Some(calibration)

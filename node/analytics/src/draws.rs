@@ -91,6 +91,8 @@ pub(crate) struct Draws {
     is_share_measured: bool,
     /// The days on which the random controls have too few findings for a complete draw.
     pub(crate) shortfalls: Vec<Days>,
+    /// The days of the random controls that the `shortfalls` remove.
+    short_days: BTreeSet<Date>,
 }
 
 /// Selections that no model's scores explain, and the random controls of their period.
@@ -329,6 +331,7 @@ impl Draws {
                 let is_short = |index: &mut usize| days.contains(&cases[*index].consignment.day);
                 let short = Vec::from_iter(random.extract_if(.., is_short));
                 if !short.is_empty() {
+                    self.short_days.extend(short.iter().map(|it| cases[*it].consignment.day));
                     self.unverifiable.extend(short);
                     self.selections.extend(selected.extract_if(.., is_short));
                     self.unchecked.insert(name.map(String::from));

@@ -10,7 +10,7 @@
 
 use std::{
     cmp::Reverse,
-    collections::{BTreeMap, BTreeSet, HashMap},
+    collections::{BTreeMap, BTreeSet},
     ptr,
     sync::Arc,
 };
@@ -24,12 +24,12 @@ use crate::{
         Evaluation, Figure, Method, Performance, RandomControls, Recovered, RecoveredShares,
         Segment, ThreatEvaluation, Thresholds, Warning,
     },
-    consignment::{Key, Line, key},
     draws::{self, Draws, among_the_rest_warning},
     fairness::Fairness,
     features::HS_ORIGIN_COLUMN,
     fields::FieldPresence,
     label::Selection,
+    lookup::LookupBaseline,
     metrics::{BUDGET_PERCENTS, Ranking, estimate_metrics},
     profile::{DriftInput, MIN_CASES, Profile},
     references::{Currency, Money},
@@ -52,6 +52,15 @@ pub type LabelledDeclarations = [(Consignment, Option<String>)];
 
 /// The evaluation of the overall score, and the evaluation of each threat's head.
 pub type Evaluations = (Evaluation, BTreeMap<Threat, ThreatEvaluation>);
+
+/// The controls that the test of a card leaves out.
+#[derive(Default)]
+pub(crate) struct LeftOut {
+    pub(crate) warnings: Vec<Warning>,
+    /// Whether the calibration may have used some of them. Their hit rate may be too low, and the
+    /// scores are then no probabilities.
+    pub(crate) spoils_calibration: bool,
+}
 
 /// A test case.
 pub(crate) struct Case<'a> {
@@ -106,7 +115,7 @@ impl TrainingSet {
     /// `holdout` and the profile of the test period in `model`.
     ///
     /// The test cases are the declarations in `truth`, if any, and otherwise the member's own cases
-    /// in the test period. Returns the evaluations, the thresholds of `model`, and warnings about
+    /// in the test period. Returns the evaluations, the thresholds of `model`, and the
     /// controls that the test leaves out. There are no evaluations without a `holdout`, or if all
     /// test cases have the same outcome.
     pub(crate) fn evaluate_holdout(
@@ -115,7 +124,7 @@ impl TrainingSet {
         holdout: Option<Model>,
         parameters: Parameters,
         truth: Option<&LabelledDeclarations>,
-    ) -> Result<(Option<Evaluations>, Thresholds, Vec<Warning>), ModelError> {
+    ) -> Result<(Option<Evaluations>, Thresholds, LeftOut), ModelError> {
         let Some((from_ms, from)) = self.test_start else { return Ok(Default::default()) };
         let is_own = |input: &&Input| input.record.owner == self.member;
         let own_results = self.cases().filter(|(input, _)| is_own(input)).map(|(_, case)| case);
@@ -140,12 +149,16 @@ impl TrainingSet {
         let tested = models.iter().zip(&predictions).skip(1);
         let tested = Vec::from_iter(tested.map(|(model, it)| TestedModel::built_in(model, it)));
         // The test period alone may be too short to show a shortfall.
-        let shortfalls = Shortfalls::Search(&self.unfair_draws().shortfalls);
-        let warnings =
-            test.check_draws(&self.selectors, &tested, shortfalls, results).card_warnings();
+        let known = &self.unfair_draws().shortfalls;
+        let draws = test.check_draws(&self.selectors, &tested, Shortfalls::Search(known), results);
+        let is_known = |index: &usize| {
+            known.iter().any(|days| days.contains(&test.cases[*index].consignment.day))
+        };
+        let spoils_calibration = !draws.unverifiable.iter().all(is_known);
+        let left_out = LeftOut { warnings: draws.card_warnings(), spoils_calibration };
         model.profile = test.profile(&predictions[0]);
         let thresholds = self.thresholds(model, &test.cases);
-        let Some(holdout) = holdout else { return Ok((None, thresholds, warnings)) };
+        let Some(holdout) = holdout else { return Ok((None, thresholds, left_out)) };
 
         let own_inputs: Vec<Input> = self.inputs.iter().filter(is_own).cloned().collect();
         let mut local_predictions = None;
@@ -157,7 +170,7 @@ impl TrainingSet {
         }
         let evaluations = test.evaluate(&holdout, &predictions[1], local_predictions.as_deref());
         model.holdout = Some((Box::new(holdout), from));
-        Ok((evaluations, thresholds, warnings))
+        Ok((evaluations, thresholds, left_out))
     }
 
     /// Trains a model on the member's own results only. Returns `None` if they are not enough for
@@ -443,59 +456,6 @@ fn performance((method, ranking): &(Method, Ranking)) -> Option<Performance> {
     // The model card stores the recall at inspection budgets of 2 %, 4 %, and so on up to 100 %.
     let curve = (1..=50).map(|step| Figure(curve.precision_and_recall_at(2 * step).1)).collect();
     Some(Performance { method: *method, metrics, curve })
-}
-
-/// A baseline that looks up earlier outcomes by HS subheading, departure, origin and mass. These
-/// four fields cannot predict real outcomes, so a high AUC reveals duplicates or leaked labels.
-pub(crate) struct LookupBaseline {
-    /// The numbers of earlier lines and findings, for each key that occurs in the test cases.
-    seen: HashMap<Key, (f64, f64)>,
-    overall_rate: f64,
-}
-
-impl LookupBaseline {
-    pub(crate) fn new(
-        earlier: impl Iterator<Item = ControlResult>,
-        cases: &[Case<'_>],
-    ) -> LookupBaseline {
-        let keys = cases.iter().flat_map(|it| LookupBaseline::keys(&it.consignment)).flatten();
-        let mut seen: HashMap<Key, (f64, f64)> = keys.map(|key| (key, (0.0, 0.0))).collect();
-        let mut totals = (0.0, 0.0);
-        for result in earlier {
-            for (key, share) in
-                LookupBaseline::keys(&result.consignment).zip(result.finding_shares(OVERALL))
-            {
-                let Some(key) = key else { continue };
-                for (lines, findings) in seen.get_mut(&key).into_iter().chain([&mut totals]) {
-                    *lines += 1.0;
-                    *findings += share;
-                }
-            }
-        }
-        seen.retain(|_, (lines, _)| *lines > 0.0);
-        let (total_lines, total_findings) = totals;
-        LookupBaseline { seen, overall_rate: total_findings / f64::max(total_lines, 1.0) }
-    }
-
-    fn keys(consignment: &Consignment) -> impl Iterator<Item = Option<Key>> {
-        consignment.lines.iter().map(|line| LookupBaseline::key(consignment, line))
-    }
-
-    fn key(consignment: &Consignment, line: &Line) -> Option<Key> {
-        Some(key((
-            line.hs?.prefix(6)?,
-            line.log_mass?.to_bits(),
-            consignment.departure,
-            line.origin,
-        )))
-    }
-
-    /// Returns the highest rate of findings among the consignment's lines; `None` if no line's key
-    /// occurred in an earlier case.
-    fn rate(&self, consignment: &Consignment) -> Option<f64> {
-        let seen = LookupBaseline::keys(consignment).filter_map(|key| self.seen.get(&key?));
-        seen.map(|(lines, findings)| findings / lines).reduce(f64::max)
-    }
 }
 
 fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &LookupBaseline) -> Vec<Segment> {

@@ -55,6 +55,7 @@ mod history;
 mod holdout;
 mod keys;
 mod label;
+mod lookup;
 mod medians;
 mod metrics;
 mod model;

@@ -34,6 +34,10 @@ const MIN_ERRORS_OF_PART: f64 = 2.58;
 /// The days before or after a shortfall count if their share is higher by so many standard errors.
 const MIN_ERRORS_OF_CHANGE: f64 = 2.0;
 
+/// The selections of a complete draw's period hardly ever hold more than this share of all
+/// irregularities. If the random controls imply more, they fall short too.
+const MAX_SELECTED_SHARE: f64 = 0.8;
+
 /// The standard errors are unreliable if fewer random findings than this are expected.
 const MIN_EXPECTED_FINDINGS: f64 = 5.0;
 
@@ -87,8 +91,8 @@ pub(crate) fn find(
 }
 
 /// Returns the blocks of a shortfall. `by_level` has the findings of each block, for each range of
-/// scores, and `high` has each block's controls with high scores. The result reaches to an end of
-/// the period, unless the draw clearly differs there.
+/// scores, of which the last has all. `high` has each block's controls with high scores. The result
+/// reaches to an end of the period, unless the draw clearly differs there.
 fn clearest_shortfall(by_level: &[Vec<Split>], high: &[Split]) -> Option<Range<usize>> {
     let sum = |blocks: &[Split]| blocks.iter().copied().fold(Split::default(), Split::plus);
     let count = high.len();
@@ -106,16 +110,25 @@ fn clearest_shortfall(by_level: &[Vec<Split>], high: &[Split]) -> Option<Range<u
                 .then(|| (findings.errors_below(least), range, blocks))
         })
     });
-    let is_clear = |errors: f64, range: &Range<usize>| {
-        errors >= if range.len() == count { MIN_ERRORS_OF_WHOLE } else { MIN_ERRORS_OF_PART }
+    let all_scores = by_level.last()?;
+    let is_implausible = |range: &Range<usize>| {
+        let findings = sum(&all_scores[range.clone()]);
+        let expected = f64::from(findings.total) * least_in(range).share() / MAX_SELECTED_SHARE;
+        expected >= 2.0 * MIN_EXPECTED_FINDINGS && f64::from(findings.drawn) < expected
+    };
+    let is_clear = |errors: f64, range: &Range<usize>| match range.len() == count {
+        true => errors >= MIN_ERRORS_OF_WHOLE || is_implausible(range),
+        false => errors >= MIN_ERRORS_OF_PART,
     };
     let clear = candidates.filter(|(errors, range, _)| is_clear(*errors, range));
     let (_, range, blocks) = clear.max_by(|a, b| a.0.total_cmp(&b.0))?;
     let short = sum(&blocks[range.clone()]);
-    let differs = |others: &[Split]| short.errors_below(sum(others)) >= MIN_ERRORS_OF_CHANGE;
+    let differs = |others: Range<usize>| {
+        !is_implausible(&others) && short.errors_below(sum(&blocks[others])) >= MIN_ERRORS_OF_CHANGE
+    };
     // The draw may have changed within a neighbouring block.
-    let start = if differs(&blocks[..range.start]) { range.start - 1 } else { 0 };
-    let end = if differs(&blocks[range.end..]) { range.end + 1 } else { count };
+    let start = if differs(0..range.start) { range.start - 1 } else { 0 };
+    let end = if differs(range.end..count) { range.end + 1 } else { count };
     Some(start..end)
 }
 
@@ -131,16 +144,18 @@ mod tests {
 
     #[test]
     fn a_shortfall_ends_where_the_draw_changes() {
-        assert_eq!(search([25, 19, 22, 30]), None);
+        assert_eq!(search([35, 19, 32, 30]), None);
+        assert_eq!(search([22, 20, 23, 21]), Some(0..4), "rules would find nearly everything");
         assert_eq!(search([15, 14, 15, 14]), Some(0..4));
-        assert_eq!(search([5, 6, 25, 27]), Some(0..3));
-        assert_eq!(search([25, 27, 26, 4]), Some(2..4));
+        assert_eq!(search([5, 6, 35, 37]), Some(0..3));
+        assert_eq!(search([35, 37, 36, 4]), Some(2..4));
         assert_eq!(search([6, 5, 6, 10]), Some(0..4));
     }
 
     #[test]
     fn a_smaller_draw_is_no_shortfall() {
-        let blocks = [20, 20, 4, 4].map(|drawn| Split { drawn, total: 200 });
-        assert_eq!(clearest_shortfall(&[blocks.into()], &blocks), None);
+        let blocks = |drawn: [u32; 4]| drawn.map(|drawn| Split { drawn, total: 200 });
+        let findings = blocks([30, 30, 6, 6]);
+        assert_eq!(clearest_shortfall(&[findings.into()], &blocks([20, 20, 4, 4])), None);
     }
 }

@@ -10,7 +10,7 @@ use precinto_protocol::aeo::Date;
 
 use crate::{
     Currency, FEATURES, Feature, Head, Input, LabelledDeclarations, Model, ModelError, Parameters,
-    Part, Threat, TrainingSet, UNCHECKED_DRAW,
+    Part, Threat, TrainingSet,
     card::{
         Calibration, Data, Evaluation, Figure, IgnoredField, Importance, Source, ThreatCard,
         Thresholds, Warning,
@@ -32,12 +32,6 @@ const MAX_NAMES_PER_WARNING: usize = 20;
 /// The warning for data that cannot be split into a training and a test period.
 pub const NOT_EVALUATED_WARNING: &str = "The model was not evaluated. Evaluation needs results with and without \
     a finding in the last quarter of your own results, and before it.";
-
-/// Returns no calibration if the test has left random controls out for their unchecked draw. The
-/// hit rate of such controls may be too low, and the scores are then no probabilities.
-fn unless_in_doubt(calibration: Option<Calibration>, warnings: &[Warning]) -> Option<Calibration> {
-    calibration.filter(|_| warnings.iter().all(|it| it.code != UNCHECKED_DRAW))
-}
 
 /// The outcome of training.
 pub struct TrainingOutput {
@@ -114,7 +108,7 @@ impl TrainingSet {
         }
         let (evaluations, thresholds, left_out) =
             self.evaluate_holdout(&mut model, holdout, parameters, truth)?;
-        warnings.extend(left_out);
+        warnings.extend(left_out.warnings);
         on_step();
         let (evaluation, mut by_threat) = evaluations.unzip();
         warnings.extend(
@@ -129,7 +123,7 @@ impl TrainingSet {
         let threats = model.threats.iter().map(card).collect();
         Ok(TrainingOutput {
             file: xgboost::write(&model),
-            calibration: unless_in_doubt(calibration, &warnings),
+            calibration: calibration.filter(|_| !left_out.spoils_calibration),
             evaluation,
             thresholds,
             threats,
@@ -162,17 +156,17 @@ impl TrainingSet {
             depth: reference_head.depth().max(1),
             ..Parameters::default()
         };
-        let (evaluations, thresholds, warnings) =
+        let (evaluations, thresholds, left_out) =
             self.evaluate_holdout(&mut model, holdout, parameters, None)?;
         let evaluation = evaluations.map(|(evaluation, _)| evaluation);
         let file = if is_current { xgboost::amend(file, &model)? } else { file.to_vec() };
         Ok(TrainingOutput {
             file,
-            calibration: unless_in_doubt(calibration, &warnings),
+            calibration: calibration.filter(|_| !left_out.spoils_calibration),
             evaluation,
             thresholds,
             threats: Vec::new(),
-            warnings,
+            warnings: left_out.warnings,
         })
     }
 

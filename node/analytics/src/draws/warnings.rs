@@ -32,11 +32,18 @@ impl Draws {
             0 if self.unchecked.is_empty() => return None,
             0 => "If they were not, the figures hold only for the declarations that were left."
                 .into(),
-            count if !self.shortfalls.is_empty() => format!(
-                "They seem to have been drawn afterwards, because they have fewer findings than a complete \
-                 draw would have taken from those selections alone. The {count} random controls of that \
-                 period therefore do not count as random."
-            ),
+            count
+                if let Some((first, last)) =
+                    self.short_days.first().zip(self.short_days.last()) =>
+            {
+                let message = format!(
+                    "From {first} to {last}, the random controls have too few findings for a draw among \
+                     all declarations, compared with the selections of {selectors}. They may have been \
+                     drawn after those selections, so {count} of them do not count as random. {}",
+                    self.remedy()
+                );
+                return Some(Warning::new(UNCHECKED_DRAW, message));
+            }
             count if self.is_contradicted => format!(
                 "The result depends on that, because the AUC is much lower with those selections than on \
                  the random controls alone. The {count} random controls therefore do not count as random."
@@ -108,7 +115,7 @@ impl Draws {
         if self.missing_scores.is_empty() {
             let outlook = match self.is_share_measured || !self.shortfalls.is_empty() {
                 true => {
-                    "The controls after that change count again, once the node can tell them apart."
+                    "The controls after that change count in a test that starts after it, and in other tests once their findings show the change."
                 }
                 false => {
                     "The figures return when a model selects, and every result has its name and score."
