@@ -45,7 +45,8 @@ pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
     (IRREGULARITY, &["drugs"], &[DRUG, "irregularities/0/drug/form"]),
 ];
 
-const UNIT_NOTE: &str = "any code of UN/ECE Recommendation 20, such as LBR for pounds";
+const UNIT_NOTE: &str = "any code of UN/ECE Recommendation 20, such as LBR for pounds; if some rows have no unit, \
+                         give the amount when = \"THIS FIELD\", which omits their amounts";
 
 /// Advice shown for fields of a control result, to help the user choose valid columns and
 /// constants.
@@ -295,6 +296,24 @@ impl RecordTarget {
         keys.into_iter().map(rule_of).chain(digest).collect()
     }
 
+    /// Returns the required fields that have no source.
+    fn missing_fields(&self, sources: &Sources<'_>) -> Vec<String> {
+        let paths = sources.fields.keys().filter_map(|it| self.shape.find(it)).map(|it| it.0);
+        let paths = Vec::from_iter(paths);
+        layout::missing(
+            self.record_type,
+            &self.shape,
+            &Vec::from_iter(paths.iter().map(Vec::as_slice)),
+        )
+    }
+
+    /// Whether the mapping is complete and derives its references. It may have filed records, and a
+    /// further column in its digest would file them all again.
+    fn has_settled_digest(&self, sources: &Sources<'_>) -> bool {
+        sources.fields.get("reference").is_some_and(|it| !it.rule.digest.is_empty())
+            && self.missing_fields(sources).is_empty()
+    }
+
     fn propose_control_result_fields(&self, sources: &mut Sources<'_>) {
         let mut fields: Vec<String> =
             self.shape.field_names().into_iter().filter(|it| !is_specialized(it)).collect();
@@ -393,7 +412,10 @@ impl ImportTarget for RecordTarget {
     fn propose(&self, sources: &mut Sources<'_>) {
         review_places(&self.shape, sources);
         if self.record_type == RecordType::ControlResult {
-            self.propose_control_result_fields(sources);
+            match self.has_settled_digest(sources) {
+                true => propose_conveyances(sources),
+                false => self.propose_control_result_fields(sources),
+            }
             propose_names(sources);
         } else if self.record_type == RecordType::ReferenceData {
             propose_conveyances(sources);
@@ -431,13 +453,7 @@ impl ImportTarget for RecordTarget {
         sources: &Sources<'_>,
         values: &dyn Fn(&str) -> Option<Vec<String>>,
     ) -> Vec<DraftField> {
-        let paths: Vec<_> =
-            sources.fields.keys().filter_map(|it| self.shape.find(it)).map(|it| it.0).collect();
-        let mut missing = layout::missing(
-            self.record_type,
-            &self.shape,
-            &paths.iter().map(Vec::as_slice).collect::<Vec<_>>(),
-        );
+        let mut missing = self.missing_fields(sources);
         let is_control_result = self.record_type == RecordType::ControlResult;
         let is_dismissal = values("kind")
             .is_some_and(|field_values| field_values.iter().all(|it| it == "dismissal"));

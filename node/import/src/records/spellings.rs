@@ -27,9 +27,9 @@ fn is_integer(text: &str) -> bool {
 
 /// Returns a reference without the zero fractions of its numbers: `2026/12.0` gives `2026/12`.
 pub fn without_zero_fractions(reference: &str) -> String {
-    let is_zero = |fraction: &str| !fraction.is_empty() && fraction.bytes().all(|it| it == b'0');
+    // Three zeros may follow a separator of thousands.
     let shorten = |part| match str::split_once(part, '.') {
-        Some((integer, fraction)) if is_integer(integer) && is_zero(fraction) => integer,
+        Some((integer, "0" | "00")) if is_integer(integer) => integer,
         _ => part,
     };
     parts(reference).map(shorten).collect()
@@ -62,7 +62,7 @@ mod tests {
         assert_eq!(others("ACT-12.0"), ["ACT-12"]);
         assert_eq!(others("2026/1"), ["2026.0/1.0", "2026/1.0"]);
         assert_eq!(others("2026.0/1.0"), ["2026/1", "2026/1.0"]);
-        for distinct in ["12.10", "1.0.0", "0042", "0042.0", "12.", "12-A", "año", ""] {
+        for distinct in ["12.10", "1.0.0", "3.000", "0042", "0042.0", "12.", "12-A", "año", ""] {
             assert_eq!(others(distinct), [""; 0], "{distinct}");
         }
     }

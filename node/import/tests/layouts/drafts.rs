@@ -310,6 +310,16 @@ fn a_draft_completes_a_digest_and_asks_for_the_zone_of_an_open_date() {
     assert_eq!(asked(&draft), ["zone"]);
 }
 
+#[test]
+fn a_new_draft_keeps_the_references_of_a_complete_mapping() {
+    let file = SEIZURES.join("\n").replace("Sumario", "Destino");
+    let file = file.replace("|a", "|AR").replace("|b", "|AR").replace("|c\n", "|AR\n");
+    let first = Draft::new(Cursor::new(&file), RESULTS, &Mapping::default()).unwrap();
+    assert!(first.mapping.fields.contains_key("route/destination"));
+    let draft = Draft::new(Cursor::new(&file), RESULTS, &seizures()).unwrap();
+    assert_eq!(json!(draft.mapping.fields["reference"]), json!(seizures().fields["reference"]));
+}
+
 fn draft_of(kind: Kind, file: &str) -> Draft {
     Draft::new(Cursor::new(file), kind, &Mapping::default()).unwrap()
 }

@@ -125,6 +125,10 @@ impl Inner {
         record_type: RecordType,
         reference: &str,
     ) -> Result<(), FilingError> {
+        // No table supplies the names of models, so `net2` and `net2.0` are two models.
+        if record_type == RecordType::Model {
+            return Ok(());
+        }
         for other in other_spellings(reference) {
             let found = self.exchange.locate(ledger_and_keys, record_type, &other)?;
             let Some(version) = found.version else { continue };
