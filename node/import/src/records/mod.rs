@@ -385,8 +385,12 @@ impl RecordAssembler {
         if first != place {
             self.summary.incomplete.insert(first);
             let reason = format!("is also on line {first}, so neither row is used");
-            let hint = "sort the table by this column: only adjacent rows are merged into one record. Also \
-                 write each number in one way, and not both as 12 and as 12.0";
+            let hint = match key == *reference {
+                true => {
+                    "sort the table by this column: only adjacent rows are merged into one record"
+                }
+                false => "write each number in one way: 12 and 12.0 are the same reference",
+            };
             let column = &self.columns[self.layout.key_index];
             let error = misread(reason, hint).with_code("repeated-reference");
             group.errors.push(RowError::for_cell(place, column, reference, error));
