@@ -20,7 +20,7 @@ const PERIOD_DIVISORS: [usize; 3] = [1, 2, 4];
 
 /// A shift does not fit the newer controls if it misses their findings by this many standard
 /// errors.
-const MAX_STANDARD_ERRORS: f64 = 2.58;
+const MAX_STANDARD_ERRORS: f64 = 3.29;
 
 /// The random controls that fail the check of the draw. Their hit rate is too low for all
 /// declarations.

@@ -154,7 +154,9 @@ impl TrainingSet {
         let is_known = |index: &usize| {
             known.iter().any(|days| days.contains(&test.cases[*index].consignment.day))
         };
-        let spoils_calibration = !draws.unverifiable.iter().all(is_known);
+        // While the newest draws fall short, the earlier ones may have passed only by chance.
+        let is_ongoing = test.cases.len().checked_sub(1).is_some_and(|last| is_known(&last));
+        let spoils_calibration = is_ongoing || !draws.unverifiable.iter().all(is_known);
         let left_out = LeftOut { warnings: draws.card_warnings(), spoils_calibration };
         model.profile = test.profile(&predictions[0]);
         let thresholds = self.thresholds(model, &test.cases);

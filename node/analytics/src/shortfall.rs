@@ -32,7 +32,7 @@ const MIN_ERRORS_OF_WHOLE: f64 = 1.65;
 const MIN_ERRORS_OF_PART: f64 = 2.58;
 
 /// The days before or after a shortfall count if their share is higher by so many standard errors.
-const MIN_ERRORS_OF_CHANGE: f64 = 2.0;
+const MIN_ERRORS_OF_CHANGE: f64 = 2.58;
 
 /// The selections of a complete draw's period hardly ever hold more than this share of all
 /// irregularities. If the random controls imply more, they fall short too.

@@ -115,7 +115,7 @@ impl Draws {
         if self.missing_scores.is_empty() {
             let outlook = match self.is_share_measured || !self.shortfalls.is_empty() {
                 true => {
-                    "The controls after that change count in a test that starts after it, and in other tests once their findings show the change."
+                    "Then start the test on the day of that change. A longer test finds the change only after enough findings."
                 }
                 false => {
                     "The figures return when a model selects, and every result has its name and score."
