@@ -17,7 +17,7 @@ usage() {
 
 targets() { for file in fuzz/fuzz_targets/*.rs; do basename "$file" .rs; done; }
 
-if ! cargo fuzz --version >/dev/null 2>&1 || ! rustup toolchain list | grep -q '^nightly'; then
+if ! cargo fuzz --version >/dev/null 2>&1 || ! grep -q '^nightly' < <(rustup toolchain list); then
   cat >&2 <<'EOF'
 fuzz: cargo-fuzz and the nightly compiler are needed:
   cargo install cargo-fuzz

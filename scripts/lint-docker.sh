@@ -25,7 +25,7 @@ while read -r _ arguments; do
 done < <(instructions | grep '^COPY ')
 
 for member in $(sed -n '/^members = \[/,/^\]/s/^ *"\([^/"]*\).*/\1/p' Cargo.toml | sort -u) contracts scripts; do
-  printf '%s\n' "${copied[@]}" | grep -qx "$member" || complain "does not copy $member"
+  grep -qx "$member" < <(printf '%s\n' "${copied[@]}") || complain "does not copy $member"
 done
 
 # Every copied path must be tracked by git, or a clean clone would lack it.
@@ -50,7 +50,7 @@ for package in $(instructions | sed '1,/^FROM debian/d' | grep -o 'apt-get insta
 done
 
 for needed in '^USER ' '^HEALTHCHECK ' '^STOPSIGNAL SIGTERM' ' ca-certificates ' '^ENV PRECINTO_HEALTH=.*/livez$'; do
-  instructions | sed '1,/^FROM debian/d' | grep -Eq "$needed" || complain "the image lacks $needed"
+  grep -Eq "$needed" < <(instructions | sed '1,/^FROM debian/d') || complain "the image lacks $needed"
 done
 [ "$failed" -eq 0 ] && echo "lint-docker: $FILE is consistent with the repository"
 exit "$failed"

@@ -92,7 +92,7 @@ offers_torch() {
 }
 
 have_rustup_target() {
-  have rustup && rustup target list --installed 2>/dev/null | grep -qx wasm32v1-none
+  have rustup && grep -qx wasm32v1-none < <(rustup target list --installed 2>/dev/null)
 }
 
 # Whether Debian's compiler and the sources of its standard library are installed: see scripts/build-contracts.sh.
