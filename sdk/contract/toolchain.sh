@@ -12,7 +12,7 @@ readonly TARGET=wasm32v1-none
 readonly STACK_BYTES=131072
 
 has_rustup_target() {
-  command -v rustup >/dev/null && rustup target list --installed 2>/dev/null | grep -qx "$TARGET"
+  command -v rustup >/dev/null && grep -qx "$TARGET" < <(rustup target list --installed 2>/dev/null)
 }
 
 # Debian: rustc-web, rust-web-src, lld.
