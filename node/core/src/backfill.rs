@@ -21,7 +21,7 @@ use std::{
     fmt,
 };
 
-use precinto_execution::{Fatal, PreparedBlock};
+use precinto_execution::{Fatal, PreparedBlock, Registry};
 use precinto_protocol::{
     block::{Block, ExecutedBlock},
     genesis::Genesis,
@@ -31,7 +31,7 @@ use precinto_protocol::{
 use precinto_storage::{ChannelDirectory, Ledger, LedgerView, Segment, StorageError};
 
 use crate::{
-    BlockRead,
+    BlockRead, StatePort,
     audit::{Audit, AuditError, Refusal},
     cuts::end_of_archive,
     mutated::mutated,
@@ -375,7 +375,10 @@ impl Backfill {
         // The archive's blocks after a cut belong to no history. If the cut cannot be read, the
         // audit refuses the first block that follows them.
         let is_cut = |archive: &LedgerView| matches!(end_of_archive(&ledger.view(), archive), Ok(Some((_, end))) if from > end.height);
-        let archive = self.archive()?.filter(|archive| !is_cut(archive));
+        // The ledger states the cut only when the recovery is complete.
+        let state = StatePort(ledger.view());
+        let is_cut_open = matches!(Registry::new(&state).pending_recovery(), Ok(Some(_)));
+        let archive = self.archive()?.filter(|archive| !is_cut_open && !is_cut(archive));
         let attempt = self.attempt.as_mut().expect("blocks are requested only during an attempt");
         let peers = histories
             .iter()

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use precinto_core::{
     StatePort,
     audit::Audit,
+    backfill::{Backfill, Step},
+    open::verify_snapshot,
     open::{Tools, open},
     recovery::{RecoveryError, StatementFile, Survivor},
     replay::Replay,
@@ -25,8 +27,8 @@ use precinto_protocol::{
     transaction::{Transaction, TransactionId},
 };
 use precinto_storage::{
-    BlockSummary, HardState, Ledger, LogBatch, LogEntry, RaftLog, StorageIdentity,
-    memory::MemoryDisk,
+    BlockSummary, ChannelDirectory, HardState, Ledger, LogBatch, LogEntry, RaftLog,
+    StorageIdentity, memory::MemoryDisk, snapshot::build,
 };
 use precinto_vm::Engine;
 
@@ -309,4 +311,41 @@ fn a_replay_finds_eight_promotions_between_two_blocks() {
     let block = PreparedBlock::new(node.append(&write(2)), &tools.keys);
     let root = live.execute(&block, &state).unwrap().state_root;
     assert_eq!(node.replay().execute(&block, Some(root)).unwrap().effects.state_root, root);
+}
+
+#[test]
+fn a_successor_takes_no_block_from_its_archive_while_the_cut_is_open() {
+    let tools = tools();
+    let survivor = Storage::new(&tools, 1, &[1, 2]);
+    survivor.apply(&survivor.draft(&ROOTS[1..])).unwrap();
+
+    let root = tempfile::tempdir().unwrap();
+    let identity = || StorageIdentity { storage_id: [2; 16], node: 2, genesis: genesis().hash() };
+    let open = |name: &str| {
+        let directory = ChannelDirectory::new(root.path().join(name));
+        directory.create(identity()).unwrap();
+        let (raft_log, ledger) = directory.open(2, &genesis().hash()).unwrap();
+        (directory, Storage { raft_log, ledger, genesis: genesis(), tools: &tools })
+    };
+    // The archive's third block is lost, and has the height of the recovery block.
+    let (_, lost) = open("lost");
+    for nonce in 1..=3 {
+        assert_eq!(lost.execute(&write(nonce)), Outcome::Committed);
+    }
+    drop(lost);
+    let (directory, successor) = open("data");
+    let mut chunks = Vec::new();
+    let manifest = build(&survivor.ledger.view(), |chunk| {
+        chunks.push(chunk.to_vec());
+        Ok(())
+    });
+    let mut install = directory.begin_install(identity(), manifest.unwrap()).unwrap();
+    chunks.iter().for_each(|chunk| install.loader().put_chunk(chunk).unwrap());
+    let (staged, _) = verify_snapshot(install, &genesis(), &tools).unwrap();
+    let ledger = staged.activate(&successor.raft_log, &successor.ledger).unwrap();
+    std::fs::rename(root.path().join("lost"), root.path().join("data/archive")).unwrap();
+
+    let mut backfill = Backfill::new(directory, genesis(), tools.clone());
+    let steps = (0..20).map(|_| backfill.step(&ledger, &Default::default(), &|| true).unwrap());
+    assert!(matches!(Vec::from_iter(steps).last(), Some(Step::Waiting(_))));
 }
