@@ -45,8 +45,8 @@ pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
     (IRREGULARITY, &["drugs"], &[DRUG, "irregularities/0/drug/form"]),
 ];
 
-const UNIT_NOTE: &str = "any code of UN/ECE Recommendation 20, such as LBR for pounds; if some rows have no unit, \
-                         give the amount when = \"THIS FIELD\", which omits their amounts";
+const UNIT_NOTE: &str = "any code of UN/ECE Recommendation 20, such as LBR for pounds. To omit the amount \
+                         in rows without a unit, name this field in the key `when` of the amount";
 
 /// Advice shown for fields of a control result, to help the user choose valid columns and
 /// constants.
