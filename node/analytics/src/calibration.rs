@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    Input, Model, Part, TrainingSet,
-    card::Calibration,
-    draws::may_be_by_model,
-    evaluation::{Case, Test},
+    ControlResult, Input, Model, Part, TrainingSet,
+    card::{Calibration, Warning},
+    draws::{Control, RuleEvidence, Unconfirmed, may_be_by_model},
+    evaluation::{Case, LeftOut, Test},
     label::{Check, Selection},
     lookup::LookupBaseline,
     model::logistic,
@@ -14,6 +14,9 @@ use crate::{
     threat::OVERALL,
     training::{FEW_RANDOM_FINDINGS, SampledCase},
 };
+
+/// The code of the warning that the mean score of a card's test does not describe the model.
+pub const UNCALIBRATED_HOLDOUT: &str = "uncalibrated-holdout";
 
 /// Calibration may fall back on the newest half, and then the newest quarter, of the controls.
 const PERIOD_DIVISORS: [usize; 3] = [1, 2, 4];
@@ -28,6 +31,10 @@ const MAX_STANDARD_ERRORS: f64 = 3.29;
 pub(crate) struct UnfairDraws {
     input_indices: BTreeSet<usize>,
     pub(crate) shortfalls: Vec<Days>,
+    pub(crate) evidence: RuleEvidence,
+    /// The controls that pass the check, although nothing confirms their draw.
+    unconfirmed: Unconfirmed,
+    unconfirmed_inputs: BTreeSet<usize>,
 }
 
 /// A random control on which a model is calibrated.
@@ -87,15 +94,11 @@ fn fit_shift(cases: &[CalibrationCase]) -> Option<(f64, Calibration)> {
 impl TrainingSet {
     /// Calibrates the model on the member's random examinations of goods: shifts the log-odds until
     /// the mean score of these examinations equals their hit rate. Does nothing and returns `None`
-    /// if either outcome is too rare.
+    /// if either outcome is too rare. Controls whose draw is unconfirmed count only if the later
+    /// ones are too few.
     pub(crate) fn calibrate(&self, model: &mut Model, part: Part) -> Option<Calibration> {
         let head = &model.overall;
-        let unfair_draws = &self.unfair_draws().input_indices;
-        let random_cases = self.part(part).filter(|SampledCase { case, input_index, .. }| {
-            *case.member == *self.member
-                && (&case.selection, case.check) == (&Selection::Random, Check::Goods)
-                && !unfair_draws.contains(input_index)
-        });
+        let (random_cases, confirmed_from) = self.random_examinations(part);
         let score_case = |sampled: &'_ SampledCase| {
             let lines = sampled.features[..sampled.case.consignment.lines.len()].iter();
             let log_odds = lines.map(|line| head.log_odds(line)).fold(f64::MIN, f64::max);
@@ -105,19 +108,51 @@ impl TrainingSet {
                 weight: sampled.weight,
             }
         };
-        let mut random_cases = Vec::from_iter(random_cases);
-        random_cases.sort_by_key(|it| (it.case.consignment.day, it.case.seed));
-        let Some((shift, calibration)) =
-            current_shift(&Vec::from_iter(random_cases.into_iter().map(score_case)))
-        else {
-            // A holdout model may have only unfair draws. Its mean score on the card would then be
-            // far above that of the model, which the later controls calibrate.
-            let lacks_fair_draws = part == Part::BeforeTest && !unfair_draws.is_empty();
-            return lacks_fair_draws.then(|| self.calibrate(model, Part::All)).flatten();
-        };
+        let scored = Vec::from_iter(random_cases.into_iter().map(score_case));
+        let (shift, calibration) =
+            current_shift(&scored[confirmed_from..]).or_else(|| current_shift(&scored))?;
         let threats = model.threats.iter_mut().map(|(_, head)| head);
         threats.chain([&mut model.overall]).for_each(|head| head.0.base_score += shift);
         Some(calibration)
+    }
+
+    /// Returns the member's random examinations of goods that pass the check of the draw, in time
+    /// order, and the position after the last one whose draw is unconfirmed.
+    fn random_examinations(&self, part: Part) -> (Vec<&SampledCase>, usize) {
+        let UnfairDraws { input_indices, unconfirmed_inputs, .. } = self.unfair_draws();
+        let mut cases =
+            Vec::from_iter(self.part(part).filter(|SampledCase { case, input_index, .. }| {
+                *case.member == *self.member
+                    && (&case.selection, case.check) == (&Selection::Random, Check::Goods)
+                    && !input_indices.contains(input_index)
+            }));
+        cases.sort_by_key(|it| (it.case.consignment.day, it.case.seed));
+        let last = cases.iter().rposition(|it| unconfirmed_inputs.contains(&it.input_index));
+        (cases, last.map_or(0, |it| it + 1))
+    }
+
+    /// Returns the calibration and the warnings for a card. `calibration` is that of the model, and
+    /// `is_holdout_raw` says that the card's test uses a holdout model without a calibration.
+    pub(crate) fn calibration_on_card(
+        &self,
+        calibration: Option<Calibration>,
+        is_holdout_raw: bool,
+        LeftOut { mut warnings, unconfirmed, spoils_calibration }: LeftOut,
+    ) -> (Option<Calibration>, Vec<Warning>) {
+        let calibration = calibration.filter(|_| !spoils_calibration);
+        let rests_on_unconfirmed = calibration.is_some_and(|it| {
+            let (cases, confirmed_from) = self.random_examinations(Part::All);
+            it.controls > (cases.len() - confirmed_from) as u64
+        });
+        let in_training = &self.unfair_draws().unconfirmed;
+        warnings.extend(if rests_on_unconfirmed { in_training } else { &unconfirmed }.warning());
+        if calibration.is_some() && is_holdout_raw {
+            let message = "The model is calibrated, but the holdout model of its test is not, because \
+                too few usable random controls precede the test. The test's mean score therefore \
+                says nothing about the model's scores. The other figures do not depend on it.";
+            warnings.push(Warning::new(UNCALIBRATED_HOLDOUT, message));
+        }
+        (calibration, warnings)
     }
 
     /// Checks the [draw](crate::draws) of the sampled random controls, once for all models.
@@ -128,10 +163,7 @@ impl TrainingSet {
     fn find_unfair_draws(&self) -> UnfairDraws {
         let mut own =
             Vec::from_iter(self.sample.iter().filter(|it| *it.case.member == *self.member));
-        let has_model = |it: &&SampledCase| it.case.named_models().next().is_some();
-        let has_selection = |it: &&SampledCase| may_be_by_model(&it.case.selection);
-        if !own.iter().any(has_selection) || self.selectors.is_empty() && !own.iter().any(has_model)
-        {
+        if !own.iter().any(|it| may_be_by_model(&it.case.selection)) {
             return UnfairDraws::default();
         }
         own.sort_by_key(|it| (it.case.consignment.day, it.case.seed));
@@ -146,10 +178,29 @@ impl TrainingSet {
         let results = self.inputs.iter().map(Input::history_entry);
         let is_complete = self.sample.len() == self.cases().len();
         let shortfalls = if is_complete { Shortfalls::Search(&[]) } else { Shortfalls::Ignore };
-        let draws = test.check_draws(&self.selectors, &[], shortfalls, results);
+        let evidence = self.rule_evidence();
+        let draws = test.check_draws(&self.selectors, &[], (&evidence, shortfalls), results);
         let unfair = draws.among_the_rest.union(&draws.unverifiable);
         let input_indices = unfair.map(|it| own[*it].input_index).collect();
-        UnfairDraws { input_indices, shortfalls: draws.shortfalls }
+        let unconfirmed = draws.unconfirmed;
+        let unconfirmed_inputs = unconfirmed.days.keys().map(|it| own[*it].input_index).collect();
+        let shortfalls = draws.shortfalls;
+        UnfairDraws { input_indices, shortfalls, evidence, unconfirmed, unconfirmed_inputs }
+    }
+
+    /// Reads the evidence from all of the member's cases, so that it equals that of a later test.
+    fn rule_evidence(&self) -> RuleEvidence {
+        let own = self.cases().filter(|(input, _)| input.record.owner == self.member);
+        let summary =
+            |case: ControlResult| (case.consignment.day, case.seed, case.selection, case.rule);
+        let mut own = Vec::from_iter(own.map(|(_, case)| summary(case)));
+        own.sort();
+        let controls = own.iter().map(|(day, _, selection, rule)| Control {
+            day: *day,
+            selection,
+            rule: *rule,
+        });
+        RuleEvidence::new(&Vec::from_iter(controls))
     }
 }
 

@@ -7,6 +7,8 @@
 //! If the draw comes first, some random controls are *high*: they score as the model's selections
 //! do. A long run of random controls without a high one shows a draw among the rest.
 
+mod rules;
+mod unexplained;
 mod warnings;
 
 use std::{
@@ -16,15 +18,19 @@ use std::{
 
 use precinto_protocol::aeo::Date;
 
-pub(crate) use self::warnings::among_the_rest_warning;
-pub use self::warnings::{AMONG_THE_REST, UNCHECKED_DRAW, UNCHECKED_SELECTIONS};
+use self::unexplained::Unexplained;
+pub use self::warnings::{AMONG_THE_REST, UNCHECKED_DRAW, UNCHECKED_SELECTIONS, UNCONFIRMED_DRAW};
+pub(crate) use self::{
+    rules::{Control, RuleEvidence},
+    warnings::{Unconfirmed, among_the_rest_warning},
+};
 use crate::{
     Candidate, ControlResult, External, Model, PackedResult,
     evaluation::Case,
     fairness::{IN_USE_DAYS, ModelUse},
     label::Selection,
-    sensitivity::{DrawShare, Group, Scores},
-    shortfall::{self, Days, Shortfalls},
+    sensitivity::{DrawShare, Scores},
+    shortfall::{Days, Shortfalls},
 };
 
 /// The scores of a model that does not seem to be the selector are tried only on this many random
@@ -32,7 +38,7 @@ use crate::{
 const MIN_CONTROLS_FOR_GUESS: usize = 300;
 
 /// A model with fewer selections than this, or with less than one for every
-/// [`MAX_CONTROLS_PER_SELECTION`] random controls, takes too few cases from the draw to matter.
+/// [`MAX_CONTROLS_PER_SELECTION`] random controls, gives too few high controls to refute a draw.
 const MIN_SELECTIONS: usize = 20;
 const MAX_CONTROLS_PER_SELECTION: usize = 5;
 
@@ -71,6 +77,8 @@ pub(crate) struct Draws {
     /// node knows, or that has scored them, lacks scores. If the selector is unknown, they are
     /// listed only if the test [depends on the draw](crate::sensitivity).
     pub(crate) unverifiable: BTreeSet<usize>,
+    /// The random controls that count, although nothing confirms their draw.
+    pub(crate) unconfirmed: Unconfirmed,
     /// The indices of the selections that a model has made or may have made, whatever their reason.
     pub(crate) selections: BTreeSet<usize>,
     /// The indices of the `selections` that count as such only because the check has too few
@@ -87,29 +95,17 @@ pub(crate) struct Draws {
     unchecked: BTreeSet<Option<String>>,
     /// Whether the selections of an unknown selector contradict the random controls.
     is_contradicted: bool,
-    /// Whether they do so even with the measured share of the draw.
-    is_share_measured: bool,
     /// The days on which the random controls have too few findings for a complete draw.
     pub(crate) shortfalls: Vec<Days>,
     /// The days of the random controls that the `shortfalls` remove.
     short_days: BTreeSet<Date>,
 }
 
-/// Selections that no model's scores explain, and the random controls of their period.
-struct Unexplained<'a> {
-    /// The unknown model that the selections name.
-    name: Option<&'a str>,
-    selected: Vec<usize>,
-    random: Vec<usize>,
-    /// A selecting model's scores, by the index of the case.
-    scores: BTreeMap<usize, f64>,
-}
-
 /// Checks the draw of the random controls among `cases`, which are sorted by day. `recompute`
 /// returns a model's score of each case, and is called only if the control results lack the scores.
 /// `tested` has the scores of the models that the cases will judge.
 pub(crate) fn check(
-    cases: &[Case<'_>],
+    (cases, evidence): (&[Case<'_>], &RuleEvidence),
     models: &[Candidate],
     tested: &[&Scores],
     shortfalls: Shortfalls<'_>,
@@ -125,21 +121,13 @@ pub(crate) fn check(
     let mut share = DrawShare::default();
     let mut failed_runs = Vec::new();
     let mut unexplained = Vec::new();
+    let mut explained = BTreeSet::new();
     for selection in selectors {
         let name = selection.model_name();
         let day = |index: usize| cases[index].consignment.day;
         let selected = selections().enumerate().filter(|it| it.1 == Some(selection));
         let selected = Vec::from_iter(selected.map(|(index, _)| index));
-        let is_in_use = |index: usize| {
-            let earlier = &selected[..selected.partition_point(|it| day(*it) <= day(index))];
-            earlier.last().is_some_and(|it| day(index).0 - day(*it).0 < IN_USE_DAYS)
-                && day(index) <= day(selected[selected.len() - 1])
-        };
-        let random = (0..cases.len()).filter(|it| cases[*it].is_random() && is_in_use(*it));
-        let random = Vec::from_iter(random);
-        if selected.len() < random.len() / MAX_CONTROLS_PER_SELECTION {
-            continue;
-        }
+        let random = random_during(cases, &selected);
         // Returns the scores of the selections and of the random controls, if most have one.
         let with_scores = |score: &dyn Fn(usize) -> Option<f64>| {
             let scored =
@@ -157,6 +145,17 @@ pub(crate) fn check(
             }
             (scores, _) => scores,
         };
+        let selector = models.iter().find(|it| Some(it.name()) == name);
+        let selector_scores = || selector.map(scores_of).or_else(|| name.map(stored));
+        if selected.len() < random.len() / MAX_CONTROLS_PER_SELECTION {
+            // So few selections may have no high random control, but one is enough to confirm them.
+            if let Some([Some(of_selected), Some(of_random)]) = selector_scores()
+                && high_controls(&of_selected, &of_random).next().is_some()
+            {
+                explained.extend(selected);
+            }
+            continue;
+        }
         if !selection.is_by_model() {
             // Few controls cannot show who selected them. They are in doubt if their results name a
             // model, or if a model that was already trained scores them as its selections.
@@ -206,9 +205,11 @@ pub(crate) fn check(
             let end = selected[selected.len() - 1].max(random[random.len() - 1]) + 1;
             failed_runs.extend(runs.iter().map(|run| run.start.max(first)..run.end.min(end)));
         };
-        let selector = models.iter().find(|it| Some(it.name()) == name);
-        match selector.map(scores_of).or_else(|| name.map(stored)).unwrap_or_default() {
-            scores @ [Some(_), Some(_)] => mark(&scores, true),
+        match selector_scores().unwrap_or_default() {
+            scores @ [Some(_), Some(_)] => {
+                mark(&scores, true);
+                explained.extend(selected.iter().copied());
+            }
             _ => {
                 // The selections may be those of a known model. If they are not, a complete draw
                 // still has controls that this model scores as it scores the selections.
@@ -235,6 +236,7 @@ pub(crate) fn check(
                         let high = of_selected.iter().filter(|it| it.score > level);
                         let high = BTreeSet::from_iter(high.map(|it| it.index));
                         by_others.retain(|it| !high.contains(it));
+                        explained.extend(high);
                     }
                     has_selector |= is_selector;
                 }
@@ -297,9 +299,10 @@ pub(crate) fn check(
     for mut group in unexplained {
         group.selected.retain(|it| !failed_runs.iter().any(|run| run.contains(it)));
         group.random.retain(|it| !draws.among_the_rest.contains(it));
-        draws.check_unexplained(cases, group, (&share, shortfalls), tested);
+        draws.check_unexplained((cases, evidence), group, (&share, shortfalls), tested);
     }
     draws.unverifiable.retain(|it| !draws.among_the_rest.contains(it));
+    draws.mark_unconfirmed(cases, evidence, &explained);
     // The cases of a training do not state yet whether a model was in use.
     let reasons = cases.iter().filter_map(|it| Some((it.consignment.day, &it.result?.selection)));
     let model_use = ModelUse::new(reasons);
@@ -314,39 +317,15 @@ pub(crate) fn check(
     draws
 }
 
-impl Draws {
-    /// Checks the draw against selections that no scores explain: first by the number of findings,
-    /// and then by the effect of those selections on the `tested` models.
-    fn check_unexplained(
-        &mut self,
-        cases: &[Case<'_>],
-        Unexplained { name, mut selected, mut random, scores }: Unexplained<'_>,
-        (share, shortfalls): (&DrawShare, Shortfalls<'_>),
-        tested: &[&Scores],
-    ) {
-        if let Shortfalls::Search(known) = shortfalls {
-            let group = Group { selected: &selected, random: &random };
-            let found = shortfall::find(cases, group, &scores, share);
-            for days in known.iter().cloned().chain(found) {
-                let is_short = |index: &mut usize| days.contains(&cases[*index].consignment.day);
-                let short = Vec::from_iter(random.extract_if(.., is_short));
-                if !short.is_empty() {
-                    self.short_days.extend(short.iter().map(|it| cases[*it].consignment.day));
-                    self.unverifiable.extend(short);
-                    self.selections.extend(selected.extract_if(.., is_short));
-                    self.unchecked.insert(name.map(String::from));
-                    self.shortfalls.push(days);
-                }
-            }
-        }
-        let group = Group { selected: &selected, random: &random };
-        let Some(doubt) = share.doubt(cases, group, tested) else { return };
-        self.is_contradicted = true;
-        self.is_share_measured |= doubt.is_measured;
-        self.unverifiable.extend(doubt.random);
-        self.selections.extend(doubt.selected);
-        self.unchecked.insert(name.map(String::from));
-    }
+/// Returns the random controls of the days on which the selector of `selected` was in use.
+fn random_during(cases: &[Case<'_>], selected: &[usize]) -> Vec<usize> {
+    let day = |index: usize| cases[index].consignment.day;
+    let is_in_use = |index: usize| {
+        let earlier = &selected[..selected.partition_point(|it| day(*it) <= day(index))];
+        earlier.last().is_some_and(|it| day(index).0 - day(*it).0 < IN_USE_DAYS)
+            && day(index) <= day(selected[selected.len() - 1])
+    };
+    (0..cases.len()).filter(|it| cases[*it].is_random() && is_in_use(*it)).collect()
 }
 
 /// A risk system may file a model's selections under another reason, such as `risk-rule`.
@@ -396,19 +375,33 @@ pub fn selecting_models<'a>(
 fn runs_without_high_controls(selected: &[Scored], random: &[Scored]) -> Vec<Range<usize>> {
     let high = Vec::from_iter(high_controls(selected, random).map(|it| it.index));
     let is_negligible = (high.len() as f64) < MIN_HIGH_SHARE * random.len() as f64;
-    let starts = [0].into_iter().chain(high.iter().map(|index| index + 1));
-    let ends = high.iter().map(|index| index + 1).chain([usize::MAX]);
+    if is_negligible {
+        return runs_between(&high).collect();
+    }
+    let [selected, random] =
+        [selected, random].map(|all| Vec::from_iter(all.iter().map(|it| it.index)));
+    long_runs(&high, [&selected, &random])
+}
+
+/// Divides all indices into runs, of which each but the last ends with one of the sorted `marks`.
+fn runs_between(marks: &[usize]) -> impl Iterator<Item = Range<usize>> {
+    let after_marks = || marks.iter().map(|index| index + 1);
+    let starts = [0].into_iter().chain(after_marks());
+    starts.zip(after_marks().chain([usize::MAX])).map(|(start, end)| start..end)
+}
+
+/// Returns the runs between `marks` that are too long for chance. The marks must come in proportion
+/// to both `kinds` of controls: the selections and the random controls.
+fn long_runs(marks: &[usize], kinds: [&[usize]; 2]) -> Vec<Range<usize>> {
     let is_too_long = |run: &Range<usize>| {
-        // High controls come in proportion both to the random controls and to the selections.
-        let share = |all: &[Scored]| {
-            let before = |index: usize| all.partition_point(|it| it.index < index);
+        let [of_selected, of_random] = kinds.map(|all| {
+            let before = |index: usize| all.partition_point(|it| *it < index);
             (before(run.end) - before(run.start)) as f64 / all.len() as f64
-        };
-        let rest = 1.0 - share(random).min(share(selected));
-        (high.len() + 1) as f64 * rest.powi(high.len() as i32) < MAX_RUN_CHANCE
+        });
+        let rest = 1.0 - of_random.min(of_selected);
+        (marks.len() + 1) as f64 * rest.powi(marks.len() as i32) < MAX_RUN_CHANCE
     };
-    let runs = starts.zip(ends).map(|(start, end)| start..end);
-    runs.filter(|run| is_negligible || is_too_long(run)).collect()
+    runs_between(marks).filter(is_too_long).collect()
 }
 
 /// Returns the `controls` that are high, compared with the selections of their time.

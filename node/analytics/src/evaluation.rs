@@ -20,12 +20,13 @@ use precinto_protocol::aeo::Date;
 use crate::{
     Candidate, Consignment, ControlResult, Fingerprint, History, Input, Model, ModelError,
     PackedResult, Parameters, Part, References, Threat, TrainingSet, Window,
+    calibration::UnfairDraws,
     card::{
         Evaluation, Figure, Method, Performance, RandomControls, Recovered, RecoveredShares,
         Segment, ThreatEvaluation, Thresholds, Warning,
     },
-    draws::{self, Draws, among_the_rest_warning},
-    fairness::Fairness,
+    draws::{self, Draws, RuleEvidence, Unconfirmed, among_the_rest_warning},
+    fairness::{Fairness, IN_USE_DAYS},
     features::HS_ORIGIN_COLUMN,
     fields::FieldPresence,
     label::Selection,
@@ -57,6 +58,8 @@ pub type Evaluations = (Evaluation, BTreeMap<Threat, ThreatEvaluation>);
 #[derive(Default)]
 pub(crate) struct LeftOut {
     pub(crate) warnings: Vec<Warning>,
+    /// The random controls that the test keeps, although nothing confirms their draw.
+    pub(crate) unconfirmed: Unconfirmed,
     /// Whether the calibration may have used some of them. Their hit rate may be too low, and the
     /// scores are then no probabilities.
     pub(crate) spoils_calibration: bool,
@@ -149,15 +152,22 @@ impl TrainingSet {
         let tested = models.iter().zip(&predictions).skip(1);
         let tested = Vec::from_iter(tested.map(|(model, it)| TestedModel::built_in(model, it)));
         // The test period alone may be too short to show a shortfall.
-        let known = &self.unfair_draws().shortfalls;
-        let draws = test.check_draws(&self.selectors, &tested, Shortfalls::Search(known), results);
+        let UnfairDraws { evidence, shortfalls: known, .. } = self.unfair_draws();
+        let prior = (evidence, Shortfalls::Search(known));
+        let draws = test.check_draws(&self.selectors, &tested, prior, results);
         let is_known = |index: &usize| {
             known.iter().any(|days| days.contains(&test.cases[*index].consignment.day))
         };
         // While the newest draws fall short, the earlier ones may have passed only by chance.
-        let is_ongoing = test.cases.len().checked_sub(1).is_some_and(|last| is_known(&last));
+        let is_ongoing = test.cases.last().is_some_and(|last| {
+            known.iter().any(|days| last.consignment.day.0 < days.end().0 + IN_USE_DAYS)
+        });
         let spoils_calibration = is_ongoing || !draws.unverifiable.iter().all(is_known);
-        let left_out = LeftOut { warnings: draws.card_warnings(), spoils_calibration };
+        let left_out = LeftOut {
+            warnings: draws.card_warnings(),
+            unconfirmed: draws.unconfirmed,
+            spoils_calibration,
+        };
         model.profile = test.profile(&predictions[0]);
         let thresholds = self.thresholds(model, &test.cases);
         let Some(holdout) = holdout else { return Ok((None, thresholds, left_out)) };
@@ -257,7 +267,7 @@ impl Test<'_> {
         &mut self,
         selectors: &[Candidate],
         tested: &[TestedModel<'_>],
-        shortfalls: Shortfalls<'_>,
+        (evidence, shortfalls): (&RuleEvidence, Shortfalls<'_>),
         results: impl Iterator<Item = (Fingerprint, &'r PackedResult)> + Clone,
     ) -> Draws {
         let recompute = |model: &Model| {
@@ -271,7 +281,8 @@ impl Test<'_> {
             }
         };
         let scores = Vec::from_iter(tested.iter().map(|it| &it.scores[..]));
-        let draws = draws::check(&self.cases, selectors, &scores, shortfalls, recompute);
+        let draws =
+            draws::check((&self.cases, evidence), selectors, &scores, shortfalls, recompute);
         draws.selections.iter().for_each(|it| self.cases[*it].fairness.is_model_in_use = true);
         for index in draws.among_the_rest.union(&draws.unverifiable) {
             let is_among_the_rest = draws.among_the_rest.contains(index);

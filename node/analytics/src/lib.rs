@@ -85,9 +85,12 @@ mod window;
 mod xgboost;
 
 pub use assignment::Assignment;
+pub use calibration::UNCALIBRATED_HOLDOUT;
 pub use candidate::{Candidate, External, ModelDescription};
 pub use consignment::Consignment;
-pub use draws::{AMONG_THE_REST, UNCHECKED_DRAW, UNCHECKED_SELECTIONS, selecting_models};
+pub use draws::{
+    AMONG_THE_REST, UNCHECKED_DRAW, UNCHECKED_SELECTIONS, UNCONFIRMED_DRAW, selecting_models,
+};
 pub use evaluation::{Evaluations, LabelledDeclarations};
 pub use fairness::Needed;
 pub use features::{FEATURES, Feature, Features};

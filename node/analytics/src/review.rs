@@ -17,11 +17,11 @@ use crate::{
     candidate::day_after_training,
     card::{Card, Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
     cases::cases,
-    draws::among_the_rest_warning,
+    draws::{Control, RuleEvidence, among_the_rest_warning},
     evaluation::{Case, FEW_TEST_FINDINGS, Prediction, Test, TestedModel, few_findings_warning},
     fairness::{ModelUse, Needed},
     fields::FieldPresence,
-    label::Selection,
+    label::{RuleId, Selection},
     lookup::LookupBaseline,
     metrics::{Ranking, estimate_metrics},
     sampling::oldest_to_skip,
@@ -149,6 +149,7 @@ struct CaseSummary<'a> {
     seed: u64,
     has_finding: bool,
     selection: Selection,
+    rule: Option<RuleId>,
     /// Number of the consignment's lines.
     rows: usize,
     case: &'a PackedResult,
@@ -169,8 +170,8 @@ fn case_summaries<'a>(
         presence.add_or_remove(&unpacked, has_finding, 1);
         let day = unpacked.consignment.day;
         let rows = unpacked.consignment.lines.len();
-        let ControlResult { seed, selection, .. } = unpacked;
-        summaries.push(CaseSummary { day, seed, has_finding, selection, rows, case });
+        let ControlResult { seed, selection, rule, .. } = unpacked;
+        summaries.push(CaseSummary { day, seed, has_finding, selection, rule, rows, case });
     }
     summaries.sort_by_key(|it| (it.day, it.seed));
     (summaries, presence)
@@ -233,6 +234,9 @@ fn test_models(
     let all_cases = cases(results.iter());
     let (mut own_cases, presence) = case_summaries(member, &all_cases);
     let model_use = ModelUse::new(own_cases.iter().map(|it| (it.day, &it.selection)));
+    let controls =
+        own_cases.iter().map(|it| Control { day: it.day, selection: &it.selection, rule: it.rule });
+    let evidence = RuleEvidence::new(&Vec::from_iter(controls));
     let random_cases = own_cases.iter().filter(|it| it.selection == Selection::Random);
     let random_outcomes = Vec::from_iter(random_cases.map(|it| it.has_finding));
     own_cases.retain(|it| period.until.is_none_or(|until| it.day <= until));
@@ -266,8 +270,8 @@ fn test_models(
         None => TestedModel::built_in(models[index], &predictions[index]),
     };
     let tested_models = Vec::from_iter((0..candidates.len()).map(tested_model));
-    let draws =
-        test.check_draws(selectors, &tested_models, Shortfalls::Search(&[]), numbered_results);
+    let known = (&evidence, Shortfalls::Search(&[]));
+    let draws = test.check_draws(selectors, &tested_models, known, numbered_results);
     let is_stand_in =
         |index: usize| candidates[index].model().is_some_and(|it| !std::ptr::eq(it, models[index]));
     let judge_candidate = |(index, predictions): (usize, &Vec<Prediction>)| {
@@ -294,6 +298,7 @@ fn test_models(
     let mut warnings = external_warnings(&test.cases, candidates);
     warnings.extend(among_the_rest_warning(draws.among_the_rest.len() as u64));
     warnings.extend(draws.unchecked_warning());
+    warnings.extend(draws.unconfirmed.warning());
     warnings.extend(draws.undecided_warning());
     let shortened_message = format!(
         "A test takes at most {MAX_ROWS} lines, so it omits {omitted} controls up to {from}. Choose an earlier last day to test them."

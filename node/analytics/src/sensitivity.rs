@@ -72,8 +72,6 @@ impl Split {
 pub(crate) struct Doubt {
     pub(crate) selected: Vec<usize>,
     pub(crate) random: Vec<usize>,
-    /// Whether the doubt holds for the measured share of the draw, and not only for a possible one.
-    pub(crate) is_measured: bool,
 }
 
 impl DrawShare {
@@ -110,15 +108,11 @@ impl DrawShare {
         let measured = Group { selected: &measured_selected, random: &measured_random };
         if depends_on_draw(cases, measured, tested, weight.as_slice()) {
             let Group { selected, random } = group;
-            return Some(Doubt {
-                selected: selected.into(),
-                random: random.into(),
-                is_measured: true,
-            });
+            return Some(Doubt { selected: selected.into(), random: random.into() });
         }
         let others = Group { selected: &selected, random: &random };
         let is_in_doubt = depends_on_draw(cases, others, tested, &RANDOM_WEIGHTS);
-        is_in_doubt.then_some(Doubt { selected, random, is_measured: false })
+        is_in_doubt.then_some(Doubt { selected, random })
     }
 }
 

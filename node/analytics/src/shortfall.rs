@@ -31,7 +31,7 @@ const MIN_ERRORS_OF_WHOLE: f64 = 1.65;
 /// The standard errors by which a part of the period must fall short. There are many such parts.
 const MIN_ERRORS_OF_PART: f64 = 2.58;
 
-/// The days before or after a shortfall count if their share is higher by so many standard errors.
+/// The days before a shortfall count if their share is higher by so many standard errors.
 const MIN_ERRORS_OF_CHANGE: f64 = 2.58;
 
 /// The selections of a complete draw's period hardly ever hold more than this share of all
@@ -66,7 +66,9 @@ pub(crate) fn find(
     let block_size = group.random.len().div_ceil(BLOCKS).max(1);
     let mut starts = Vec::from_iter(group.random.iter().step_by(block_size).map(day));
     starts.dedup();
-    *starts.first_mut()? = Date(0);
+    let all_days = || group.selected.iter().chain(group.random).map(day);
+    *starts.first_mut()? = all_days().min()?;
+    let last_day = all_days().max()?;
     let mut sorted = Vec::from_iter(group.random.iter().filter_map(|it| scores.get(it).copied()));
     sorted.sort_by(f64::total_cmp);
     let levels = QUANTILES.iter().filter_map(|it| sorted.get((sorted.len() as f64 * it) as usize));
@@ -84,7 +86,7 @@ pub(crate) fn find(
     };
     let by_level = Vec::from_iter(levels.copied().chain([f64::MAX]).map(count_blocks));
     let days = |Range { start, end }: Range<usize>| {
-        starts[start]..=starts.get(end).map_or(Date(u32::MAX), |next| Date(next.0 - 1))
+        starts[start]..=starts.get(end).map_or(last_day, |next| Date(next.0 - 1))
     };
     let high = Vec::from_iter((0..starts.len()).map(|it| share.split(days(it..it + 1))));
     clearest_shortfall(&by_level, &high).map(days)
@@ -92,7 +94,8 @@ pub(crate) fn find(
 
 /// Returns the blocks of a shortfall. `by_level` has the findings of each block, for each range of
 /// scores, of which the last has all. `high` has each block's controls with high scores. The result
-/// reaches to an end of the period, unless the draw clearly differs there.
+/// begins with the period, unless the draw clearly differed then. It always reaches to the end,
+/// because only witnesses can show that a refuted draw was corrected.
 fn clearest_shortfall(by_level: &[Vec<Split>], high: &[Split]) -> Option<Range<usize>> {
     let sum = |blocks: &[Split]| blocks.iter().copied().fold(Split::default(), Split::plus);
     let count = high.len();
@@ -128,8 +131,7 @@ fn clearest_shortfall(by_level: &[Vec<Split>], high: &[Split]) -> Option<Range<u
     };
     // The draw may have changed within a neighbouring block.
     let start = if differs(0..range.start) { range.start - 1 } else { 0 };
-    let end = if differs(range.end..count) { range.end + 1 } else { count };
-    Some(start..end)
+    Some(start..count)
 }
 
 #[cfg(test)]
@@ -143,11 +145,11 @@ mod tests {
     }
 
     #[test]
-    fn a_shortfall_ends_where_the_draw_changes() {
+    fn a_shortfall_begins_where_the_draw_changes() {
         assert_eq!(search([35, 19, 32, 30]), None);
         assert_eq!(search([22, 20, 23, 21]), Some(0..4), "rules would find nearly everything");
         assert_eq!(search([15, 14, 15, 14]), Some(0..4));
-        assert_eq!(search([5, 6, 35, 37]), Some(0..3));
+        assert_eq!(search([5, 6, 35, 37]), Some(0..4));
         assert_eq!(search([35, 37, 36, 4]), Some(2..4));
         assert_eq!(search([6, 5, 6, 10]), Some(0..4));
     }

@@ -102,13 +102,18 @@ impl TrainingSet {
         }
         let threats: Vec<Threat> = model.threats.iter().map(|(threat, _)| *threat).collect();
         let mut holdout = None;
+        let mut is_holdout_raw = false;
         if self.test_start.is_some() && self.can_fit(OVERALL, Part::BeforeTest) {
-            let (holdout_model, _) = self.fit(Part::BeforeTest, (parameters, &threats), on_step)?;
+            let (holdout_model, calibration) =
+                self.fit(Part::BeforeTest, (parameters, &threats), on_step)?;
+            is_holdout_raw = calibration.is_none();
             holdout = Some(holdout_model);
         }
         let (evaluations, thresholds, left_out) =
             self.evaluate_holdout(&mut model, holdout, parameters, truth)?;
-        warnings.extend(left_out.warnings);
+        let (calibration, about_draws) =
+            self.calibration_on_card(calibration, is_holdout_raw, left_out);
+        warnings.extend(about_draws);
         on_step();
         let (evaluation, mut by_threat) = evaluations.unzip();
         warnings.extend(
@@ -123,7 +128,7 @@ impl TrainingSet {
         let threats = model.threats.iter().map(card).collect();
         Ok(TrainingOutput {
             file: xgboost::write(&model),
-            calibration: calibration.filter(|_| !left_out.spoils_calibration),
+            calibration,
             evaluation,
             thresholds,
             threats,
@@ -147,9 +152,9 @@ impl TrainingSet {
         let is_current =
             (model.version, model.currency) == (self.window.feature_version(), self.currency);
         let calibration = is_current.then(|| self.calibrate(&mut model, Part::All)).flatten();
-        if let Some(holdout) = holdout.as_mut().filter(|_| is_current) {
-            self.calibrate(holdout, Part::BeforeTest);
-        }
+        let current_holdout = holdout.as_mut().filter(|_| is_current);
+        let is_holdout_raw =
+            current_holdout.is_some_and(|it| self.calibrate(it, Part::BeforeTest).is_none());
         let reference_head = &holdout.as_ref().unwrap_or(&model).overall;
         let parameters = Parameters {
             trees: reference_head.tree_count(),
@@ -160,13 +165,15 @@ impl TrainingSet {
             self.evaluate_holdout(&mut model, holdout, parameters, None)?;
         let evaluation = evaluations.map(|(evaluation, _)| evaluation);
         let file = if is_current { xgboost::amend(file, &model)? } else { file.to_vec() };
+        let (calibration, warnings) =
+            self.calibration_on_card(calibration, is_holdout_raw, left_out);
         Ok(TrainingOutput {
             file,
-            calibration: calibration.filter(|_| !left_out.spoils_calibration),
+            calibration,
             evaluation,
             thresholds,
             threats: Vec::new(),
-            warnings: left_out.warnings,
+            warnings,
         })
     }
 

@@ -45,18 +45,19 @@ def selection_of(result: ScreenedDeclaration, threshold: float) -> Json | None:
     """Returns the `selection` of the future control result, or `None` to release the consignment."""
     score = result.score
     scored = {"model": score.model, "score": f"{score.score:.6f}"} if score else {}
-    # The draw comes first. If flags or high scores took declarations away from the random controls, those
-    # would no longer be a fair sample.
-    if result.random:
-        return {"reason": "random", **scored}
+    targeted: Json = {}
     if result.screening.flagged:
-        return {"reason": "intelligence", **scored}
+        targeted = {"reason": "intelligence", "rule": "screening-flag"}
     # A trader must gain nothing from a mistyped or missing value.
-    if result.faults or (score and score.absent):
-        return {"reason": "risk-rule", "rule": "incomplete-declaration", **scored}
-    if score and score.score >= threshold:
-        return {"reason": "model", **scored}
-    return None
+    elif result.faults or (score and score.absent):
+        targeted = {"reason": "risk-rule", "rule": "incomplete-declaration"}
+    elif score and score.score >= threshold:
+        targeted = {"reason": "model"}
+    # The draw comes first. If flags or high scores took declarations away from the random controls, those
+    # would no longer be a fair sample. The rule and the score stay in the result, and confirm that order.
+    if result.random:
+        return {**targeted, "reason": "random", **scored}
+    return {**targeted, **scored} if targeted else None
 
 
 def changed_result(item: object) -> tuple[str, str] | None:

@@ -369,7 +369,7 @@ def test_a_risk_system_and_a_duty_officer(
         assert main([*options, "file", "D1", saved({})]) == 1
         with network.client(BRAZIL, "supervisor") as brazil, network.client(1, "supervisor") as uruguay:
             document = brazil.control_results.show(own).document
-            assert document["selection"] == {"reason": "intelligence"}
+            assert document["selection"] == {"reason": "intelligence", "rule": "screening-flag"}
             assert document["prompted_by"] == {"member": "uy-dna", "id": seizure_id}
             assert system("select", saved(declaration("D6", stranger)))["D6"]["findings"] == [
                 f"br-rfb/{own}"

@@ -35,7 +35,7 @@ import { ClassifierSections } from "./Classifier";
 import { CardTest, ExternalSections, trainingRecordCountOf } from "./External";
 import { RunWarning } from "./FederatedRun";
 import { RecoveredMoney, Threats } from "./Heads";
-import { AgreementLink } from "./parts";
+import { AgreementLink, ScoreMeaning } from "./parts";
 import { Importance, Performance } from "./Performance";
 import { Segments } from "./Segments";
 import SinceTraining from "./SinceTraining";
@@ -131,7 +131,7 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
               {card?.external && card.evaluation && (
                 <>
                   <p className={css.result}>{t("externalCardFollows")}</p>
-                  <Performance evaluation={card.evaluation} />
+                  <Performance evaluation={card.evaluation} warnings={card.warnings} />
                   <Segments evaluation={card.evaluation} />
                 </>
               )}
@@ -139,13 +139,15 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
               {riskCard?.evaluation && (
                 <>
                   <p className={css.result}>{t(isInconclusive(riskCard) ? "cardInconclusive" : "cardFollows")}</p>
-                  <Performance evaluation={riskCard.evaluation} card={riskCard} />
+                  <Performance evaluation={riskCard.evaluation} warnings={riskCard.warnings} card={riskCard} />
                 </>
               )}
-              {riskCard?.thresholds && <Thresholds {...riskCard.thresholds} />}
+              {riskCard?.thresholds && <Thresholds {...riskCard.thresholds} warnings={riskCard.warnings} />}
               {riskCard && (
                 <Section title={t("calibration")}>
-                  <p>{riskCard.calibration ? t("calibrated", riskCard.calibration) : t("uncalibrated")}</p>
+                  <p>
+                    <ScoreMeaning card={riskCard} />
+                  </p>
                 </Section>
               )}
               {riskCard?.threats?.length ? (

@@ -5,7 +5,16 @@ import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Facts, Row, Section, Stack } from "../../ui/layout";
 import { type Column, Table } from "../../ui/tables";
-import { atBudget, type Evaluation, recallOf, type RiskCard, useBudget, useMetricFormat } from "./card";
+import {
+  atBudget,
+  type Evaluation,
+  hasUnconfirmedDraw,
+  recallOf,
+  type RiskCard,
+  useBudget,
+  useMetricFormat,
+  type Warning,
+} from "./card";
 import { BudgetSelect, Interval } from "./parts";
 
 /**
@@ -13,24 +22,41 @@ import { BudgetSelect, Interval } from "./parts";
  * are representative of all declarations at a border. `card` is present only for the test at a built-in model's
  * training, which uses all controls. Every other test uses only the fair cases.
  */
-export function Performance({ evaluation, card }: { evaluation: Evaluation; card?: RiskCard }): ReactElement {
+export function Performance({
+  evaluation,
+  warnings,
+  card,
+}: {
+  evaluation: Evaluation;
+  warnings: Warning[];
+  card?: RiskCard;
+}): ReactElement {
   return (
     <>
       <Row>
         <BudgetSelect />
       </Row>
-      {evaluation.basis !== "truth" && <RandomControls random={evaluation.random} card={card} />}
+      {evaluation.basis !== "truth" && <RandomControls random={evaluation.random} warnings={warnings} card={card} />}
       <Methods evaluation={evaluation} card={card} />
     </>
   );
 }
 
-function RandomControls({ random, card }: { random: Evaluation["random"]; card?: RiskCard }): ReactElement {
+function RandomControls({
+  random,
+  warnings,
+  card,
+}: {
+  random: Evaluation["random"];
+  warnings: Warning[];
+  card?: RiskCard;
+}): ReactElement {
   const t = useText("analytics");
   const { percent, decimal, score } = useMetricFormat();
   const { budget } = useBudget();
   const { cases = 0, findings = 0, mean_score, metrics } = random ?? {};
   const budgetMetrics = atBudget(metrics, budget);
+  const hasMeanScore = cases > 0 && warnings.every((it) => it.code !== "uncalibrated-holdout");
   return (
     <Section title={t("onRandom")}>
       <Stack>
@@ -39,7 +65,8 @@ function RandomControls({ random, card }: { random: Evaluation["random"]; card?:
         ) : (
           <p>
             {t(metrics ? "testedRandom" : "tooFewRandom", { cases, findings })}{" "}
-            {mean_score && cases > 0 && t("meanScore", { score: score(mean_score), rate: score(findings / cases) })}
+            {mean_score && hasMeanScore && t("meanScore", { score: score(mean_score), rate: score(findings / cases) })}{" "}
+            {metrics && t(hasUnconfirmedDraw(warnings) ? "drawScope" : "standForAll")}
           </p>
         )}
         {metrics && (

@@ -12,6 +12,7 @@ import { Actions, Row, Section, Stack } from "../../ui/layout";
 import { Verdict } from "../../ui/marks";
 import css from "./analytics.module.css";
 import { type Model, type RiskCard, useMetricFormat } from "./card";
+import { ScoreMeaning } from "./parts";
 import { type Order, ordersOf, OVERALL, ranked, threatOf, threatsOf } from "./ranking";
 import { isRelative, Reasons, type Threat, useWording } from "./Reasons";
 import { inInputOrder, type Outcome, type ScoredEntry, type ScreenedEntry } from "./requests";
@@ -147,8 +148,7 @@ export function Scores({ outcome, model }: { outcome: Outcome; model?: Model<Ris
         {card && scored.length > 0 && (
           <small>
             ▲ {t("raises")}. ▼ {t("lowers")}. {t("basis", { model: outcome.model, results: outcome.results })}{" "}
-            {card.feature_version > 1 && t("byDirection")}{" "}
-            {card.calibration ? t("calibrated", card.calibration) : t("uncalibrated")}{" "}
+            {card.feature_version > 1 && t("byDirection")} <ScoreMeaning card={card} />{" "}
             {scored.some((it) => it.at_stake) && t("stakeHint")}
           </small>
         )}

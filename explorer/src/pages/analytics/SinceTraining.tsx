@@ -82,7 +82,7 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
           <summary>{t("allFigures")}</summary>
           {open && (
             <Stack>
-              <Performance evaluation={evaluation} />
+              <Performance evaluation={evaluation} warnings={review.warnings} />
               {heads?.some((it) => it.evaluation) ? <Threats heads={heads} /> : null}
               {evaluation.money && <RecoveredMoney money={evaluation.money} />}
               <Segments evaluation={evaluation} />

@@ -4,7 +4,7 @@ import { useFormat, useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Table } from "../../ui/tables";
 import css from "./analytics.module.css";
-import { type RiskCard, useMetricFormat } from "./card";
+import { hasUnconfirmedDraw, type RiskCard, useMetricFormat } from "./card";
 import { Interval } from "./parts";
 
 /** The shares for which a card can have a threshold, in percent. */
@@ -12,7 +12,11 @@ const PERCENTS = [1, 2, 5, 10];
 /** A threshold is shown with all its digits, because a rounded one selects other declarations. */
 const SCORE_FORMAT = { minimumFractionDigits: 4, maximumFractionDigits: 4 };
 
-export function Thresholds({ cases, budgets }: NonNullable<RiskCard["thresholds"]>): ReactElement {
+export function Thresholds({
+  cases,
+  budgets,
+  warnings,
+}: NonNullable<RiskCard["thresholds"]> & Pick<RiskCard, "warnings">): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
   const { percent } = useMetricFormat();
@@ -21,7 +25,8 @@ export function Thresholds({ cases, budgets }: NonNullable<RiskCard["thresholds"
   return (
     <Section title={t("thresholds")}>
       <p>
-        {t("thresholdCases", { cases })} {missing.length > 0 && t("thresholdsMissing", { shares })}
+        {t("thresholdCases", { cases })} {budgets.length > 0 && hasUnconfirmedDraw(warnings) && t("drawScope")}{" "}
+        {missing.length > 0 && t("thresholdsMissing", { shares })}
       </p>
       {budgets.length > 0 && (
         <div className={css.narrow}>

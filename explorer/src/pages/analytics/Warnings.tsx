@@ -50,6 +50,7 @@ const ABOUT_ONE_TEST = [
   "random-among-the-rest",
   "unchecked-draw",
   "unchecked-selections",
+  "unconfirmed-draw",
 ];
 
 const hasHealthCheck = (model: Model): boolean => !model.card.classifier && model.status !== "withdrawn";

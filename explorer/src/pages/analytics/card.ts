@@ -194,6 +194,10 @@ export type TestedCard = Pick<RiskCard, "reference" | "warnings" | "threats" | "
   external?: object;
 };
 
+/** Whether the random controls of a test or a calibration may stand for fewer than all declarations. */
+export const hasUnconfirmedDraw = (warnings: Warning[]): boolean =>
+  warnings.some((it) => it.code === "unconfirmed-draw");
+
 export const asRiskCard = (card: Card | undefined): RiskCard | undefined =>
   card?.classifier || card?.external ? undefined : card;
 

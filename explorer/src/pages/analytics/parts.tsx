@@ -4,7 +4,15 @@ import { Link } from "wouter";
 import { useText } from "../../text";
 import { type Options, Select } from "../../ui/fields";
 import css from "./analytics.module.css";
-import { BUDGETS, type Estimate, type Model, useBudget, useMetricFormat } from "./card";
+import {
+  BUDGETS,
+  type Estimate,
+  hasUnconfirmedDraw,
+  type Model,
+  type RiskCard,
+  useBudget,
+  useMetricFormat,
+} from "./card";
 
 /** Shows an estimate, followed by its confidence interval in parentheses. */
 export function Interval({
@@ -21,6 +29,17 @@ export function Interval({
       <small className={css.unbroken}>
         ({formatValue(estimate.low)}–{formatValue(estimate.high)})
       </small>
+    </>
+  );
+}
+
+/** Says whether a model's scores are probabilities, and for which declarations. */
+export function ScoreMeaning({ card: { calibration, warnings } }: { card: RiskCard }): ReactNode {
+  const t = useText("analytics");
+  if (!calibration) return t("uncalibrated");
+  return (
+    <>
+      {t("calibrated", calibration)} {hasUnconfirmedDraw(warnings) && t("drawScope")}
     </>
   );
 }

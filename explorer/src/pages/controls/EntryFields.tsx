@@ -63,9 +63,17 @@ export function EntryFields({ correctedId }: { correctedId?: string }): ReactEle
       <Section title={t("control")}>
         <Grid>
           <SchemaField pointer="/selection/reason" required />
-          <SchemaField pointer="/selection/rule" applies={reason === "risk-rule"} />
-          <SchemaField pointer="/selection/model" applies={reason === "model"} />
-          <SchemaField pointer="/selection/score" applies={reason === "model"} optional />
+          <SchemaField
+            pointer="/selection/rule"
+            applies={reason === "risk-rule" || reason === "random"}
+            optional={reason !== "risk-rule"}
+          />
+          <SchemaField
+            pointer="/selection/model"
+            applies={reason === "model" || reason === "random"}
+            optional={reason !== "model"}
+          />
+          <SchemaField pointer="/selection/score" applies={reason === "model" || reason === "random"} optional />
         </Grid>
         {isDismissal && <Suspicions />}
         <Choices pointer="/controls" />

@@ -1,5 +1,9 @@
 //! Explains why a test leaves controls out, and what the member can do about it.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use precinto_protocol::aeo::Date;
+
 use super::{Draws, MIN_SELECTIONS};
 use crate::card::Warning;
 
@@ -12,26 +16,65 @@ pub const UNCHECKED_DRAW: &str = "unchecked-draw";
 /// The code of the warning that a test leaves out controls that a model may have selected.
 pub const UNCHECKED_SELECTIONS: &str = "unchecked-selections";
 
+/// The code of the warning that random controls count, although nothing confirms their draw.
+pub const UNCONFIRMED_DRAW: &str = "unconfirmed-draw";
+
+/// What a member does so that its results confirm the draw.
+const ADD_WITNESSES: &str = "Draw before all rules. If a rule would also have selected a drawn \
+    declaration, name that rule in selection.rule, as in the rule's own selections.";
+
 /// A warning names the missing scores of at most this many models, so that it fits on a card.
 const MAX_REMEDIES: usize = 2;
+
+/// A warning names at most this many selectors, for the same reason.
+const MAX_SELECTORS: usize = 3;
+
+/// The random controls that count, although nothing confirms their draw.
+#[derive(Default)]
+pub(crate) struct Unconfirmed {
+    /// The day of each control, by its index.
+    pub(crate) days: BTreeMap<usize, Date>,
+    /// The models whose selections may have preceded the draw. `None` stands for rules.
+    pub(super) selectors: BTreeSet<Option<String>>,
+}
+
+impl Unconfirmed {
+    /// Returns the warning, unless there are no such controls.
+    pub(crate) fn warning(&self) -> Option<Warning> {
+        let (first, last) = self.days.values().min().zip(self.days.values().max())?;
+        let mut message = format!(
+            "From {first} to {last}, nothing confirms that the random draw came before the \
+             selections of {}. The figures on these random controls hold for the declarations that \
+             the draw covered. If it came second, all declarations have a higher hit rate.",
+            join_selectors(&self.selectors)
+        );
+        if self.selectors.contains(&None) {
+            message += &format!(" {ADD_WITNESSES}");
+        }
+        if self.selectors.iter().any(Option::is_some) {
+            message += " Write the selecting model's name and score into every result.";
+        }
+        Some(Warning::new(UNCONFIRMED_DRAW, message))
+    }
+}
+
+fn join_selectors(names: &BTreeSet<Option<String>>) -> String {
+    let titles = names.iter().map(|it| it.as_deref().unwrap_or("the risk system"));
+    Vec::from_iter(titles.take(MAX_SELECTORS)).join(" and ")
+}
 
 impl Draws {
     /// Returns the warnings that say why the test of a card leaves controls out. The evaluation
     /// itself reports a draw among the rest.
     pub(crate) fn card_warnings(&self) -> Vec<Warning> {
-        let unchecked = self.unchecked_warning().filter(|_| !self.unverifiable.is_empty());
-        unchecked.into_iter().chain(self.undecided_warning()).collect()
+        self.unchecked_warning().into_iter().chain(self.undecided_warning()).collect()
     }
 
-    /// Returns a warning if the lack of scores removes controls from a test, or leaves its figures
-    /// open to a draw among the rest.
+    /// Returns a warning if the lack of scores removes controls from a test.
     pub(crate) fn unchecked_warning(&self) -> Option<Warning> {
-        let title = |name: &Option<String>| name.clone().unwrap_or("the risk system".into());
-        let selectors = Vec::from_iter(self.unchecked.iter().map(title)).join(" and ");
+        let selectors = join_selectors(&self.unchecked);
         let effect = match self.unverifiable.len() {
-            0 if self.unchecked.is_empty() => return None,
-            0 => "If they were not, the figures hold only for the declarations that were left."
-                .into(),
+            0 => return None,
             count
                 if let Some((first, last)) =
                     self.short_days.first().zip(self.short_days.last()) =>
@@ -113,17 +156,7 @@ impl Draws {
             ),
         };
         if self.missing_scores.is_empty() {
-            let outlook = match self.is_share_measured || !self.shortfalls.is_empty() {
-                true => {
-                    "Then start the test on the day of that change. A longer test finds the change only after enough findings."
-                }
-                false => {
-                    "The figures return when a model selects, and every result has its name and score."
-                }
-            };
-            return format!(
-                "Draw the random controls before every other selection, also before rules. {outlook}"
-            );
+            return ADD_WITNESSES.into();
         }
         Vec::from_iter(self.missing_scores.iter().take(MAX_REMEDIES).map(describe)).join(" ")
     }

@@ -9,10 +9,11 @@ use crate::{
 
 /// Simulates 120 days in which rules find 40 % of the fraud, to which `old/1` is blind. The model
 /// has an AUC of 0.9 on the other fraud, and so 0.74 on all declarations. From `model_from` on, it
-/// selects with the reason `model_reason`. Returns the test of `old/1`.
+/// selects with the reason `model_reason`. A drawn result has its rule if `names_rule`. Returns the test of `old/1`.
 fn test_beside_rules(
     is_draw_first: fn(u32) -> bool,
     (model_from, model_reason): (u32, &str),
+    names_rule: fn(u32) -> bool,
 ) -> Review {
     let mut generator = Generator(3);
     let mut controls = Vec::new();
@@ -27,33 +28,59 @@ fn test_beside_rules(
             _ if score > 0.585 && day >= model_from => model_reason,
             _ => continue,
         };
-        controls.push(control(number, day, is_irregular, (reason, "old/1", score)));
+        let mut control = control(number, day, is_irregular, (reason, "old/1", score));
+        if is_by_rule && (reason == "risk-rule" || names_rule(day)) {
+            control["selection"]["rule"] = "R1".into();
+        }
+        controls.push(control);
     }
     review(&history(&controls), vec![external("old/1", 1, None)], None)
 }
 
+fn auc_on_random(review: &Review) -> Option<f64> {
+    let random = review.models[0].evaluation.as_ref()?.random.as_ref()?;
+    Some(random.metrics.as_ref()?.auc.value.0)
+}
+
+fn has_true_auc(review: &Review) -> bool {
+    auc_on_random(review).is_some_and(|it| (it - 0.74).abs() < 0.05)
+}
+
+fn draw_warnings(review: &Review) -> Vec<String> {
+    codes(review.warnings.clone()).into_iter().filter(|it| it.ends_with("-draw")).collect()
+}
+
 #[test]
 fn a_draw_after_the_rules_gives_no_figures_although_it_precedes_the_model() {
-    let auc_at_border = |review: &Review| {
-        let random = review.models[0].evaluation.as_ref()?.random.as_ref()?;
-        Some(random.metrics.as_ref()?.auc.value.0)
-    };
-    let is_true =
-        |review: &Review| auc_at_border(review).is_some_and(|it| (it - 0.74).abs() < 0.05);
-    let warns = |review: &Review| codes(review.warnings.clone()).contains(&"unchecked-draw".into());
     for reason in ["model", "risk-rule"] {
-        let draw_first = test_beside_rules(|_| true, (0, reason));
-        assert!(is_true(&draw_first) && !warns(&draw_first), "{reason}");
-        let rules_first = test_beside_rules(|_| false, (0, reason));
-        assert_eq!((auc_at_border(&rules_first), warns(&rules_first)), (None, true), "{reason}");
+        let draw_first = test_beside_rules(|_| true, (0, reason), |_| false);
+        assert!(has_true_auc(&draw_first), "{reason}");
+        assert_eq!(draw_warnings(&draw_first), ["unconfirmed-draw"], "{reason}");
+        let rules_first = test_beside_rules(|_| false, (0, reason), |_| true);
+        assert_eq!(auc_on_random(&rules_first), None, "{reason}");
+        assert_eq!(draw_warnings(&rules_first), ["unchecked-draw"], "{reason}");
     }
-    // The controls count from the day on which the draw comes first, and the model selects.
-    let corrected = test_beside_rules(|day| day >= 60, (60, "model"));
-    assert!(is_true(&corrected) && warns(&corrected), "{:?}", auc_at_border(&corrected));
-    assert!(corrected.from.starts_with("2025-03"), "{}", corrected.from);
-    // The findings also show a correction while the model is in use.
-    let corrected = test_beside_rules(|day| day >= 60, (0, "model"));
-    assert!(is_true(&corrected) && warns(&corrected), "{:?}", auc_at_border(&corrected));
-    assert!(corrected.from.starts_with("2025-03"), "{}", corrected.from);
-    assert_eq!(corrected.models[0].judgement.warnings, []);
+}
+
+#[test]
+fn drawn_results_that_name_a_rule_confirm_the_draw() {
+    // Without a selecting model, only these results tell the two draws apart.
+    for model_from in [0, u32::MAX] {
+        let review = test_beside_rules(|_| true, (model_from, "model"), |_| true);
+        assert!(has_true_auc(&review) && draw_warnings(&review).is_empty(), "{model_from}");
+    }
+}
+
+#[test]
+fn a_refuted_draw_counts_again_from_the_day_on_which_results_confirm_it() {
+    for model_from in [0, 60] {
+        let corrected = test_beside_rules(|day| day >= 60, (model_from, "model"), |_| true);
+        assert!(has_true_auc(&corrected), "{:?}", auc_on_random(&corrected));
+        assert_eq!(draw_warnings(&corrected), ["unchecked-draw"]);
+        assert!(corrected.from.starts_with("2025-03"), "{}", corrected.from);
+        assert_eq!(corrected.models[0].judgement.warnings, []);
+    }
+    // More findings alone may be chance.
+    let unproven = test_beside_rules(|day| day >= 60, (0, "model"), |_| false);
+    assert_eq!(auc_on_random(&unproven), None);
 }

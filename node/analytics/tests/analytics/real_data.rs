@@ -347,6 +347,47 @@ fn random_controls_that_the_test_leaves_out_calibrate_nothing() {
     assert!(segments.iter().all(|it| it.kind != "unbiased"), "{segments:?}");
 }
 
+/// Trains on a year of controls, of which a rule selects every third and finds much fraud. Some
+/// random controls would also have met the rule, and name it from the control `named_from` on.
+fn train_beside_a_rule(named_from: u32) -> Border {
+    let meets_rule = |number: u32| number % 3 == 1 || number.is_multiple_of(30);
+    let mut controls = year(1_500, |number| match meets_rule(number) {
+        true => (declaration(CIGARETTES), 0.6),
+        false => (declaration(RICE), 0.1),
+    });
+    for (number, control) in (0..).zip(&mut controls).filter(|(number, _)| meets_rule(*number)) {
+        if number % 3 == 1 {
+            control["selection"] = json!({"reason": "risk-rule", "rule": "R1"});
+        } else if number >= named_from {
+            control["selection"]["rule"] = "R1".into();
+        }
+    }
+    Border::of(&controls)
+}
+
+#[test]
+fn a_first_card_says_whether_its_draw_is_confirmed() {
+    let outcome = |named_from| {
+        let border = train_beside_a_rule(named_from);
+        (border.warns("unconfirmed-draw"), border.trained.calibration.unwrap().controls)
+    };
+    assert_eq!(outcome(u32::MAX), (true, 1_000));
+    assert_eq!(outcome(0), (false, 1_000));
+    // The confirmed half of the year is enough for the calibration.
+    let (is_unconfirmed, controls) = outcome(750);
+    assert!(!is_unconfirmed && (490..=505).contains(&controls), "{controls}");
+}
+
+#[test]
+fn the_controls_of_a_test_never_calibrate_its_holdout_model() {
+    let mut controls = year(1_200, risky_cigarettes);
+    assert!(!Border::of(&controls).warns("uncalibrated-holdout"));
+    controls[..900].iter_mut().for_each(|it| it["selection"] = json!({"reason": "officer"}));
+    let border = Border::of(&controls);
+    assert!(border.warns("uncalibrated-holdout"));
+    assert_eq!(border.trained.calibration.unwrap().controls, 300);
+}
+
 #[test]
 fn a_score_says_whether_it_knows_later_results() {
     let border = Border::of(&year(400, risky_cigarettes));

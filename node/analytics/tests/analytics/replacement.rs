@@ -285,7 +285,8 @@ fn a_challenger_alone_is_not_judged_while_the_model_in_use_lacks_scores() {
         let selectors = Vec::from_iter(is_registered.then(|| external("old/1", 1, None)));
         let review = assignment.with_selectors(selectors).run().unwrap();
         assert_eq!(review.cases > 0, is_judged, "{selection} {random_count}");
-        assert!(codes(review.warnings).contains(&"unchecked-draw".into()), "{selection}");
+        let is_unchecked = codes(review.warnings).contains(&"unchecked-draw".into());
+        assert_eq!(is_unchecked, !is_judged, "{selection}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Formats a model card as text and tables, for the terminal and for the HTML report.
 
 use precinto_analytics::{
-    UNCHECKED_DRAW,
+    UNCALIBRATED_HOLDOUT, UNCHECKED_DRAW, UNCONFIRMED_DRAW,
     card::{
         Calibration, Card, Data, Estimate, Evaluation, Method, RandomControls, Recovered,
         ThreatCard, Threshold, Thresholds, Warning,
@@ -62,7 +62,7 @@ pub(super) fn print(card: &Card, status: &str) {
         output::table(&recovered_duties_table(money));
     }
     if let Some(thresholds) = &card.thresholds {
-        output::line(format_args!("\n{}", describe_thresholds(thresholds)));
+        output::line(format_args!("\n{}", describe_thresholds(thresholds, &card.warnings)));
         threshold_table(thresholds).inspect(output::table);
     }
     output::line(format_args!("\n{}", explain_scores(card)));
@@ -115,9 +115,17 @@ pub(super) fn describe_excluded_results(data: &Data) -> String {
     )
 }
 
+/// The declarations for which random controls stand if nothing confirms their draw.
+const DRAW_SCOPE: &str = "the declarations that the draw covered";
+
+fn warns(warnings: &[Warning], code: &str) -> bool {
+    warnings.iter().any(|it| it.code == code)
+}
+
 /// Introduces the table of thresholds, and says which ones lack cases.
-pub(super) fn describe_thresholds(thresholds: &Thresholds) -> String {
-    let cases = format!("{} test cases that represent all declarations", thresholds.cases);
+pub(super) fn describe_thresholds(thresholds: &Thresholds, warnings: &[Warning]) -> String {
+    let scope = if warns(warnings, UNCONFIRMED_DRAW) { DRAW_SCOPE } else { "all declarations" };
+    let cases = format!("{} test cases that represent {scope}", thresholds.cases);
     let missing = Vec::from_iter(
         thresholds.missing().map(|(percent, cases)| format!("{percent} % needs {cases}")),
     );
@@ -152,9 +160,13 @@ pub(super) fn threshold_table(thresholds: &Thresholds) -> Option<Table> {
 pub(super) fn explain_scores(card: &Card) -> String {
     let currency =
         card.currency.map_or_else(String::new, |it| format!(" Amounts are compared in {it}."));
+    let scope = match warns(&card.warnings, UNCONFIRMED_DRAW) {
+        true => format!(" They are probabilities only for {DRAW_SCOPE}, which may not be all."),
+        false => String::new(),
+    };
     match card.calibration {
         Some(Calibration { controls, findings }) => format!(
-            "The scores are calibrated on {controls} own random controls of goods, of which {} had a finding.{currency}",
+            "The scores are calibrated on {controls} own random controls of goods, of which {} had a finding.{scope}{currency}",
             percent(findings, controls)
         ),
         None => format!(
@@ -197,20 +209,31 @@ pub(super) fn random_control_summary(
             "The accuracy at the border is unknown. {left_out} random controls seem to be drawn only from the declarations \
              that other selections left."
         ),
-        None if *cases == 0 && warnings.iter().any(|it| it.code == UNCHECKED_DRAW) => {
+        None if *cases == 0 && warns(warnings, UNCHECKED_DRAW) => {
             "The accuracy at the border is unknown. The node cannot check how the random controls were drawn.".into()
         }
         None => format!(
             "The accuracy at the border is unknown. There are too few random controls: {test_description}."
         ),
-        Some((auc, at_budget)) => format!(
-            "At the border, measured on {test_description} (95 % intervals): AUC {auc}, precision at {BUDGET_PERCENT} % {}, recall {}. \
-             The mean score is {:.3}, and the hit rate {:.3}.",
-            at_budget.precision,
-            at_budget.recall,
-            mean_score.0,
-            *findings as f64 / *cases as f64
-        ),
+        Some((auc, at_budget)) => {
+            let scope = match warns(warnings, UNCONFIRMED_DRAW) {
+                true => format!(
+                    "The accuracy at the border is an open question, because nothing confirms that the draw came first. For {DRAW_SCOPE}"
+                ),
+                false => "At the border".into(),
+            };
+            let mean = match warns(warnings, UNCALIBRATED_HOLDOUT) {
+                true => "The hit rate is".into(),
+                false => format!("The mean score is {:.3}, and the hit rate", mean_score.0),
+            };
+            format!(
+                "{scope}, measured on {test_description} (95 % intervals): AUC {auc}, precision at {BUDGET_PERCENT} % {}, recall {}. \
+                 {mean} {:.3}.",
+                at_budget.precision,
+                at_budget.recall,
+                *findings as f64 / *cases as f64
+            )
+        }
     })
 }
 

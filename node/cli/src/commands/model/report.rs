@@ -59,7 +59,7 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Html {
                 }
                 @if let Some(thresholds) = &card.thresholds {
                     h2 { "Thresholds" }
-                    p { (card::describe_thresholds(thresholds)) }
+                    p { (card::describe_thresholds(thresholds, &card.warnings)) }
                     @if let Some(rows) = card::threshold_table(thresholds) { (table(&rows)) }
                 }
                 h2 { "Feature importance" }
