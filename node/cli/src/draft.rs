@@ -48,6 +48,11 @@ const STATED_UNITS: &str = "
 stated_units = true
 ";
 
+const REFUSALS: &str = "
+# CHECK: if you import one of these columns, values such as the following stop the import. Unless the line names a remedy,
+# correct their rows in the file, or pass --skip-bad to file only the other rows.
+";
+
 const OTHER_UNIT: &str = "\
 Another unit, such as pounds: choose no line, which stops the import, and convert the column in the file.
 A quantity needs no conversion if its unit has a code, such as LBR.
@@ -281,6 +286,7 @@ fn render_draft(draft: &Draft) -> String {
         out += if index == 0 { "\n# Columns that are not read:\n" } else { "" };
         write_unread_column(&mut out, column);
     }
+    write_refusals(&mut out, draft);
     if !draft.optional.is_empty() {
         out.push('\n');
         write_comment(&mut out, "Optional fields that you can add below:");
@@ -320,6 +326,17 @@ fn write_columns_read_by_heading(out: &mut String, draft: &Draft) {
             format!("{name} as {}: first values {}", field.name, toml_value(&json!(column.samples)))
         });
         write_comment(out, &format!("  {text}"));
+    }
+}
+
+/// Announces the values that would stop the import, if it reads their columns.
+fn write_refusals(out: &mut String, draft: &Draft) {
+    let columns = Vec::from_iter(draft.columns.iter().filter(|it| !it.refusals.is_empty()));
+    if !columns.is_empty() {
+        out.push_str(REFUSALS);
+    }
+    for DraftColumn { name, refusals, .. } in columns {
+        write_comment(out, &format!("  {}: {}", toml_value(&json!(name)), refusals.join("; ")));
     }
 }
 

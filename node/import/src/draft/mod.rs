@@ -13,6 +13,7 @@ pub(crate) mod columns;
 pub(crate) mod labels;
 mod questions;
 mod units;
+mod values;
 
 use std::{
     collections::BTreeMap,
@@ -23,21 +24,13 @@ use precinto_records::RecordType;
 use precinto_tabular::{Cell, DayOrder, DecimalSign, Error, Head, Misread, Spelling, fold};
 
 pub use self::questions::Question;
-use self::{columns::Column, questions::Questions};
+use self::{columns::Column, questions::Questions, values::translate};
 use crate::{
     Mapping, Notice, RowError, Rule, Source,
     aeo::AuthorizationTarget,
-    mapping::{code_key, eq_folded},
-    placeholder::is_placeholder,
+    mapping::eq_folded,
     records::{self, RecordTarget, UnitQuestion},
 };
-
-/// Number of sample values that a draft shows for each column.
-const MAX_SAMPLES: usize = 3;
-
-/// Maximum number of values that a draft lists for an unread column. The limit does not apply if
-/// most values are labels of known codes, such as the names of countries.
-const MAX_LISTED_VALUES: usize = 25;
 
 /// The kind of data in an import file.
 #[derive(Clone, Copy, Debug)]
@@ -83,6 +76,8 @@ pub struct DraftColumn {
     /// For an unread column: its values with their known translations. They can serve as `codes` if
     /// the user assigns the column to a field.
     pub codes: Vec<(String, Option<String>)>,
+    /// A value for each cause for which an import of this column would refuse a row.
+    pub refusals: Vec<String>,
 }
 
 /// The state of a field in a draft: whether it has a source, or still needs one.
@@ -190,6 +185,12 @@ pub(crate) trait ImportTarget {
 
     /// Reads a value of a field; `None` if the field has no codes.
     fn read(&self, field: &str, value: &str) -> Option<Reading>;
+
+    /// Returns examples of a column's values that an import into `field`, or into a field that
+    /// suits the column, would refuse.
+    fn refusals(&self, _: &Column, _field: Option<&str>, _: &Spelling) -> Vec<String> {
+        Vec::new()
+    }
 
     /// Returns the function that reads a required field, if the field is a date or a time.
     fn date_reader(&self, field: &str) -> Option<DateReader>;
@@ -339,102 +340,6 @@ pub(crate) fn rule_of(column: &Column) -> Rule {
     Rule { column: Some(column.name.clone()), ..Rule::default() }
 }
 
-/// Returns the distinct values of a coded column with their translations, and adds the known ones
-/// to the rule.
-fn translate(
-    target: &dyn ImportTarget,
-    name: &str,
-    source: &mut FieldSource<'_>,
-) -> Vec<(String, Option<String>)> {
-    let Rule { codes, pad, take, prefix, .. } = &mut source.rule;
-    let is_reshaped = pad.is_some() || take.is_some() || prefix.is_some();
-    let Some(column) = source.column.filter(|it| !it.has_more_values && !is_reshaped) else {
-        return Vec::new();
-    };
-    let by_key: BTreeMap<String, &String> =
-        codes.iter().map(|(from, to)| (code_key(from), to)).collect();
-    let mut translations = Vec::new();
-    let mut new_codes = Vec::new();
-    let mut needs_translation = !codes.is_empty();
-    let mut by_spelling = BTreeMap::new();
-    for value in column.values.iter().map(|(cell, _)| cell.text()) {
-        let user_translation =
-            codes.get(value).or(by_key.get(&code_key(value)).copied()).or(codes.get("*"));
-        let mut translation = match (user_translation, target.read(name, value)) {
-            (Some(user_translation), _) => Some(if user_translation == "*" {
-                value.to_owned()
-            } else {
-                user_translation.clone()
-            }),
-            (None, None) if codes.is_empty() => return Vec::new(),
-            (None, Some(Reading::Understood)) => Some(value.to_owned()),
-            (None, Some(Reading::Translated(code))) => Some(code),
-            (None, None | Some(Reading::Unknown)) => None,
-        };
-        needs_translation |= translation.as_deref() != Some(value);
-        // Merge spellings of the same name, such as `BELEM` and `Belém`. Do not merge values with
-        // digits: `A1-1` and `A-11` may be different offices.
-        let is_name = value.contains(char::is_alphabetic) && !value.contains(char::is_numeric);
-        if user_translation.is_none() && is_name {
-            translation =
-                translation.map(|it| by_spelling.entry(fold(value)).or_insert(it).clone());
-        }
-        new_codes.extend(
-            translation
-                .clone()
-                .filter(|_| user_translation.is_none())
-                .map(|it| (value.to_owned(), it)),
-        );
-        translations.push((value.to_owned(), translation));
-    }
-    if !needs_translation {
-        return Vec::new();
-    }
-    if !new_codes.is_empty() {
-        source.state = State::Proposed;
-    }
-    codes.extend(new_codes);
-    source.key.get_or_insert(name.into());
-    translations
-}
-
-/// Prepares the `codes` of an unread column, so that the user can assign the column without a
-/// second draft.
-///
-/// Returns all values if they are few, or if most of them are code labels for one of the fields in
-/// `unassigned_fields`. Otherwise returns only the column's placeholders, such as "unknown", each
-/// translated to an empty value.
-fn suggest_codes(
-    target: &dyn ImportTarget,
-    unassigned_fields: &[&str],
-    column: &Column,
-) -> Vec<(String, Option<String>)> {
-    let code = |field: &str, value: &str| match target.read(field, value)? {
-        Reading::Translated(code) => Some(code),
-        Reading::Understood => Some(value.to_owned()),
-        Reading::Unknown => None,
-    };
-    // Ignore single letters such as `T`, which are codes in too many lists.
-    let is_code_label =
-        |field, value: &str| value.len() > 1 && code(field, value).is_some_and(|it| it != value);
-    // Leave out `*`: as a key of `codes`, it would match every value.
-    let values = column.values.iter().map(|(cell, _)| cell.text()).filter(|it| *it != "*");
-    // Test a few values first, which rules out most fields cheaply.
-    let has_code_labels = |field| {
-        values.clone().take(MAX_LISTED_VALUES).any(|it| is_code_label(field, it))
-            && column.is_mostly(|it| is_code_label(field, it))
-    };
-    // Skip `office`: almost any text converts to an office code, so every column would match.
-    let field = unassigned_fields.iter().copied().find(|it| *it != "office" && has_code_labels(it));
-    if !column.has_more_values && (field.is_some() || column.values.len() <= MAX_LISTED_VALUES) {
-        return values.map(|it| (it.into(), field.and_then(|field| code(field, it)))).collect();
-    }
-    let empty = values.filter(|it| is_placeholder(it)).map(|it| (it.into(), Some(String::new())));
-    let mut codes: Vec<_> = empty.take(MAX_LISTED_VALUES).collect();
-    codes.extend((!codes.is_empty()).then(|| ("*".into(), Some("*".into()))));
-    codes
-}
-
 impl Draft {
     /// Completes a mapping, which may be empty or a draft itself. The user's choices stay as they
     /// are.
@@ -542,23 +447,11 @@ impl Draft {
         let unassigned_fields = optional.iter().chain(&fields).map(|it| it.name.as_str());
         let unassigned_fields: Vec<&str> =
             unassigned_fields.filter(|it| !sources.has(it)).collect();
-        let is_read = |it: &Column| sources.free_columns.iter().all(|free| free.index != it.index);
-        let column = |file_column: &Column| DraftColumn {
-            name: file_column.name.clone(),
-            is_read: is_read(file_column),
-            codes: if is_read(file_column) {
-                Vec::new()
-            } else {
-                suggest_codes(target, &unassigned_fields, file_column)
-            },
-            samples: file_column
-                .values
-                .iter()
-                .take(MAX_SAMPLES)
-                .map(|(cell, _)| crate::problem::shortened(cell.text()))
-                .collect(),
-        };
-        let columns = columns.iter().map(column).collect();
+        let provisional =
+            Mapping { decimal: questions.answers.decimal.or(mapping.decimal), ..questions.answers };
+        let spelling = provisional.spelling(head.format)?;
+        let describe = |it| DraftColumn::new(it, (target, &sources), &unassigned_fields, &spelling);
+        let columns = columns.iter().map(describe).collect();
         let mut draft = Draft {
             mapping,
             columns,

@@ -10,6 +10,7 @@ mod listing;
 mod merging;
 mod places;
 mod proposing;
+mod refusals;
 mod rivals;
 mod shape;
 mod spellings;

@@ -12,6 +12,7 @@ use super::{
     declarations, derived,
     layout::{self, key_field_of},
     places::{self, has_place_codes, review_places},
+    refusals,
     shape::{Shape, field_name},
     units::{self, UnitQuestion},
     value::Kind,
@@ -566,6 +567,10 @@ impl ImportTarget for RecordTarget {
                 _ => Reading::Unknown,
             },
         })
+    }
+
+    fn refusals(&self, column: &Column, field: Option<&str>, spelling: &Spelling) -> Vec<String> {
+        refusals::examples(column, field.and_then(|it| self.kind(it)), spelling)
     }
 
     fn date_reader(&self, field: &str) -> Option<DateReader> {

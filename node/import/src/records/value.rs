@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// Maximum number of decimals of a number in a record.
-const MAX_DECIMALS: usize = 9;
+pub(super) const MAX_DECIMALS: usize = 9;
 
 /// The type of a field.
 #[derive(Clone)]
@@ -119,12 +119,15 @@ fn read_numeric_text(cell: &Cell, spelling: &Spelling) -> Result<String, Misread
     })
 }
 
+/// Returns the number of digits after the decimal point.
+pub(super) fn decimals(number: &str) -> usize {
+    number.split_once('.').map_or(0, |(_, decimals)| decimals.len())
+}
+
 /// Removes floating-point rounding noise from a number with too many decimals: `3.3000000000000003`
 /// becomes `3.3`.
 fn without_rounding_noise(number: String) -> String {
-    let has_allowed_decimals = |text: &str| {
-        text.split_once('.').is_none_or(|(_, decimals)| decimals.len() <= MAX_DECIMALS)
-    };
+    let has_allowed_decimals = |text: &str| decimals(text) <= MAX_DECIMALS;
     let significant_digits =
         number.trim_start_matches(['-', '0', '.']).bytes().filter(u8::is_ascii_digit).count();
     // A 64-bit float with rounding noise is printed with 15 to 17 significant digits.

@@ -427,3 +427,25 @@ fn an_export_as_json_lines_yields_only_the_members_standing_documents() {
         [document, "other-member".into(), "record-withdrawn".into(), "no-document".into()]
     );
 }
+
+#[test]
+fn a_draft_announces_the_values_that_an_import_would_refuse() {
+    let rows = [
+        "Month,Tariff,Pounds,Balance,Count",
+        "1989-12-01,0901.11.00,0.3306933934,-2.5,1",
+        "1990-01-01,9801.00.10,2.5,3,2",
+        "1990-02-01,0901.21.00,n/a,4,3",
+        "March or April,0901.21.00,1,1,4",
+    ];
+    let draft = Draft::new(Cursor::new(rows.join("\n")), RESULTS, &Mapping::default()).unwrap();
+    assert_eq!(
+        Vec::from_iter(draft.columns.iter().map(|it| it.refusals.join("; "))),
+        [
+            r#""1989-12-01" is before 1990-01; "March or April" is no date"#,
+            r#""9801.00.10" is in no chapter of the Harmonized System"#,
+            r#""0.3306933934" has more than 9 decimals, so it may need round = 9"#,
+            r#""-2.5" is negative"#,
+            "",
+        ]
+    );
+}

@@ -1,0 +1,74 @@
+//! Finds the values of a column that an import would refuse, so that a draft can announce them.
+//!
+//! The user may assign any column to a field. Without this notice, the first run with the completed
+//! mapping would stop at rows that the user had no reason to look at.
+
+use precinto_protocol::records::Month;
+use precinto_records::CodeList;
+use precinto_tabular::{Cell, Spelling};
+
+use super::value::{Kind, MAX_DECIMALS, decimals};
+use crate::{
+    draft::columns::Column, placeholder::is_placeholder, problem::shortened, steps::Class,
+};
+
+/// The errors of a text that is no date. The draft asks about the others, such as a missing zone.
+const DATE_ERRORS: [&str; 2] = ["bad-date", "bad-time"];
+
+/// Returns one example for each cause of a refusal. `kind` is that of the column's field, if the
+/// column has one, and `spelling` has the file's conventions.
+pub(super) fn examples(column: &Column, kind: Option<&Kind>, spelling: &Spelling) -> Vec<String> {
+    let Some(kind) = kind.cloned().or_else(|| apparent_kind(column)) else { return Vec::new() };
+    let chapters = CodeList::named("hs-chapters");
+    let mut found: Vec<(String, &Cell)> = Vec::new();
+    for (cell, _) in column.values.iter().filter(|(cell, _)| !is_placeholder(cell.text())) {
+        let cause = cause(&kind, cell, spelling, &chapters);
+        let new_cause = cause.filter(|cause| found.iter().all(|it| it.0 != *cause));
+        found.extend(new_cause.map(|it| (it, cell)));
+    }
+    found.iter().map(|(cause, cell)| format!("{:?} {cause}", shortened(cell.text()))).collect()
+}
+
+fn apparent_kind(column: &Column) -> Option<Kind> {
+    // A tariff code such as 0803.90.00 has two points, which no amount has in these places.
+    let is_tariff_code = |text: &str| {
+        let groups = Vec::from_iter(text.split('.'));
+        groups.len() > 2 && groups[0].len() == 4 && groups[1].len() == 2
+    };
+    if column.is_mostly(is_tariff_code) && !column.has_dates() {
+        Some(Kind::Hs)
+    } else if column.has_dates() {
+        Some(Kind::Time)
+    } else {
+        column.has_numbers().then_some(Kind::Decimal(Class::Number))
+    }
+}
+
+fn cause(kind: &Kind, cell: &Cell, spelling: &Spelling, chapters: &CodeList) -> Option<String> {
+    match kind {
+        Kind::Time => match spelling.time(cell) {
+            Ok(time) => {
+                let is_early =
+                    time.get(..7)?.parse().ok().is_none_or(|it: Month| it < Month::FIRST);
+                is_early.then(|| format!("is before {}", Month::FIRST))
+            }
+            Err(error) => DATE_ERRORS.contains(&error.code).then(|| "is no date".into()),
+        },
+        Kind::Decimal(_) => match kind.read(cell, spelling) {
+            Ok(number) => (decimals(number.as_str()?) > MAX_DECIMALS).then(|| {
+                format!(
+                    "has more than {MAX_DECIMALS} decimals, so it may need round = {MAX_DECIMALS}"
+                )
+            }),
+            Err(error) => error.remedy.is_none().then_some(error.reason),
+        },
+        Kind::Hs => {
+            let code = Kind::TariffLine.read(cell, spelling).ok()?;
+            // An odd number of digits has lost a zero, which the mapping can restore.
+            let chapter = code.as_str().filter(|it| it.len().is_multiple_of(2))?.get(..2)?;
+            let is_known = chapters.codes.iter().any(|it| it.code == chapter);
+            (!is_known).then(|| "is in no chapter of the Harmonized System".into())
+        }
+        _ => None,
+    }
+}
