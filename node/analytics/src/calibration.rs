@@ -198,7 +198,7 @@ impl TrainingSet {
         let controls = own.iter().map(|(day, _, selection, rule)| Control {
             day: *day,
             selection,
-            rule: *rule,
+            rule: rule.as_deref(),
         });
         RuleEvidence::new(&Vec::from_iter(controls))
     }

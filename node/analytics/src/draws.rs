@@ -28,8 +28,8 @@ use crate::{
     Candidate, ControlResult, External, Model, PackedResult,
     evaluation::Case,
     fairness::{IN_USE_DAYS, ModelUse},
-    label::Selection,
-    sensitivity::{DrawShare, Scores},
+    label::{RuleName, Selection},
+    sensitivity::{DrawShare, High, Scores},
     shortfall::{Days, Shortfalls},
 };
 
@@ -95,6 +95,8 @@ pub(crate) struct Draws {
     unchecked: BTreeSet<Option<String>>,
     /// Whether the selections of an unknown selector contradict the random controls.
     is_contradicted: bool,
+    /// The rules whose selections have preceded the draw, as their lack of witnesses shows.
+    preceding_rules: BTreeSet<RuleName>,
     /// The days on which the random controls have too few findings for a complete draw.
     pub(crate) shortfalls: Vec<Days>,
     /// The days of the random controls that the `shortfalls` remove.
@@ -185,20 +187,29 @@ pub(crate) fn check(
             }
         }
         if random.is_empty() || selected.len() < MIN_SELECTIONS {
+            explained.extend(selected.iter().filter(|_| selection.is_by_model()));
             continue;
         }
-        let mut mark = |scores: &[Option<Vec<Scored>>; 2], is_selector: bool| {
+        // The share is measured only with a model that the results name, so that it is the same in
+        // the test of every model.
+        let mut mark = |scores: &[Option<Vec<Scored>>; 2], measuring_model: Option<&str>| {
             let [Some(of_selected), Some(of_random)] = scores else { return };
             let runs = runs_without_high_controls(of_selected, of_random);
             for run in &runs {
                 draws.among_the_rest.extend(random.iter().filter(|index| run.contains(index)));
                 draws.selections.extend(selected.iter().filter(|index| run.contains(index)));
             }
-            if is_selector {
-                for (controls, is_drawn) in [(of_selected, false), (of_random, true)] {
+            if let Some(model) = measuring_model {
+                let of_others = &other_selections(cases, &selected, model);
+                let kinds = [
+                    (of_selected, High::Selected),
+                    (of_random, High::Drawn),
+                    (of_others, High::Taken),
+                ];
+                for (controls, kind) in kinds {
                     let high = high_controls(of_selected, controls);
                     let fair = high.filter(|it| !runs.iter().any(|run| run.contains(&it.index)));
-                    fair.for_each(|it| share.count(it.day, is_drawn));
+                    fair.for_each(|it| share.count(it.day, kind));
                 }
             }
             let first = selected[0];
@@ -207,7 +218,7 @@ pub(crate) fn check(
         };
         match selector_scores().unwrap_or_default() {
             scores @ [Some(_), Some(_)] => {
-                mark(&scores, true);
+                mark(&scores, name);
                 explained.extend(selected.iter().copied());
             }
             _ => {
@@ -223,20 +234,27 @@ pub(crate) fn check(
                 let of_models = models.iter().map(|it| (it.name(), scores_of(it)));
                 for (model, scores) in of_models.chain(untested.map(|it| (*it, stored(it)))) {
                     let is_selector = explains_selections(&scores);
-                    if is_selector || named.contains(model) {
+                    // A challenger can score a rule's selections high, but has not made them.
+                    let names_model = |index: &usize| {
+                        cases[*index]
+                            .result
+                            .is_some_and(|it| it.named_model.as_deref() == Some(model))
+                    };
+                    let is_named_selector =
+                        is_selector && !named.contains(model) && selected.iter().any(names_model);
+                    if is_named_selector || named.contains(model) {
                         let scored = scores.iter().flatten().flatten();
                         selector_scores.extend(scored.map(|it| (it.index, it.score)));
                     }
                     if is_selector || random.len() >= MIN_CONTROLS_FOR_GUESS {
-                        mark(&scores, is_selector);
+                        mark(&scores, is_named_selector.then_some(model));
                     }
-                    if is_selector && let [Some(of_selected), Some(of_random)] = &scores {
+                    if is_named_selector && let [Some(of_selected), Some(of_random)] = &scores {
                         // Rules may share the reason with the model. They select the low scores.
                         let level = selector_level(of_random).1;
                         let high = of_selected.iter().filter(|it| it.score > level);
                         let high = BTreeSet::from_iter(high.map(|it| it.index));
                         by_others.retain(|it| !high.contains(it));
-                        explained.extend(high);
                     }
                     has_selector |= is_selector;
                 }
@@ -296,9 +314,10 @@ pub(crate) fn check(
             }
         }
     }
+    draws.check_witnesses(cases, evidence);
     for mut group in unexplained {
         group.selected.retain(|it| !failed_runs.iter().any(|run| run.contains(it)));
-        group.random.retain(|it| !draws.among_the_rest.contains(it));
+        group.random.retain(|it| !draws.is_left_out(*it));
         draws.check_unexplained((cases, evidence), group, (&share, shortfalls), tested);
     }
     draws.unverifiable.retain(|it| !draws.among_the_rest.contains(it));
@@ -317,15 +336,37 @@ pub(crate) fn check(
     draws
 }
 
-/// Returns the random controls of the days on which the selector of `selected` was in use.
-fn random_during(cases: &[Case<'_>], selected: &[usize]) -> Vec<usize> {
+impl Draws {
+    /// Whether a random control fails the check.
+    fn is_left_out(&self, index: usize) -> bool {
+        self.among_the_rest.contains(&index) || self.unverifiable.contains(&index)
+    }
+}
+
+/// Returns the cases of the days on which the selector of `selected` was in use.
+fn during<'a>(cases: &'a [Case<'_>], selected: &'a [usize]) -> impl Iterator<Item = usize> + 'a {
     let day = |index: usize| cases[index].consignment.day;
-    let is_in_use = |index: usize| {
+    (0..cases.len()).filter(move |&index| {
         let earlier = &selected[..selected.partition_point(|it| day(*it) <= day(index))];
         earlier.last().is_some_and(|it| day(index).0 - day(*it).0 < IN_USE_DAYS)
             && day(index) <= day(selected[selected.len() - 1])
+    })
+}
+
+fn random_during(cases: &[Case<'_>], selected: &[usize]) -> Vec<usize> {
+    during(cases, selected).filter(|it| cases[*it].is_random()).collect()
+}
+
+/// Returns the other selections of the period of `selected`, with their scores of `model`. One
+/// without a score may be high.
+fn other_selections(cases: &[Case<'_>], selected: &[usize], model: &str) -> Vec<Scored> {
+    let others = during(cases, selected).filter(|it| selected.binary_search(it).is_err());
+    let scored = |index: usize| {
+        let result = cases[index].result.filter(|it| it.selection != Selection::Random)?;
+        let score = result.external_score(model).unwrap_or(f64::MAX);
+        Some(Scored { index, day: result.consignment.day, score })
     };
-    (0..cases.len()).filter(|it| cases[*it].is_random() && is_in_use(*it)).collect()
+    others.filter_map(scored).collect()
 }
 
 /// A risk system may file a model's selections under another reason, such as `risk-rule`.

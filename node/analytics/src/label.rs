@@ -82,22 +82,13 @@ pub struct ControlResult {
     pub(crate) named_model: Option<String>,
     /// The rule that selected the consignment, or that would have selected a drawn one.
     #[n(15)]
-    pub(crate) rule: Option<RuleId>,
+    pub(crate) rule: Option<RuleName>,
     #[cbor(n(16), default)]
     pub(crate) is_by_officer: bool,
 }
 
-/// A short digest of the name of a risk system's rule.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
-#[cbor(transparent)]
-pub(crate) struct RuleId(#[n(0)] u32);
-
-impl RuleId {
-    pub(crate) fn new(name: &str) -> RuleId {
-        let [a, b, c, d, ..] = sha256(&[name.as_bytes()]).0;
-        RuleId(u32::from_le_bytes([a, b, c, d]))
-    }
-}
+/// The name of a risk system's rule.
+pub(crate) type RuleName = String;
 
 /// The most thorough check of a control. Each kind has its own rate of findings.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
@@ -226,7 +217,7 @@ impl ControlResult {
             irregularities: entries(&document["irregularities"]).map(irregularity).collect(),
             recovered: Money::read(&document["recovered"]),
             named_model: name.filter(|_| !selection.is_by_model()).map(String::from),
-            rule: document["selection"]["rule"].as_str().map(RuleId::new),
+            rule: document["selection"]["rule"].as_str().map(String::from),
             is_by_officer: document["selection"]["reason"] == "officer",
             selection,
             seed: u64::from_le_bytes(seed),

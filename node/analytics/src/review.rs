@@ -21,7 +21,7 @@ use crate::{
     evaluation::{Case, FEW_TEST_FINDINGS, Prediction, Test, TestedModel, few_findings_warning},
     fairness::{ModelUse, Needed},
     fields::FieldPresence,
-    label::{RuleId, Selection},
+    label::{RuleName, Selection},
     lookup::LookupBaseline,
     metrics::{Ranking, estimate_metrics},
     sampling::oldest_to_skip,
@@ -149,7 +149,7 @@ struct CaseSummary<'a> {
     seed: u64,
     has_finding: bool,
     selection: Selection,
-    rule: Option<RuleId>,
+    rule: Option<RuleName>,
     /// Number of the consignment's lines.
     rows: usize,
     case: &'a PackedResult,
@@ -234,8 +234,11 @@ fn test_models(
     let all_cases = cases(results.iter());
     let (mut own_cases, presence) = case_summaries(member, &all_cases);
     let model_use = ModelUse::new(own_cases.iter().map(|it| (it.day, &it.selection)));
-    let controls =
-        own_cases.iter().map(|it| Control { day: it.day, selection: &it.selection, rule: it.rule });
+    let controls = own_cases.iter().map(|it| Control {
+        day: it.day,
+        selection: &it.selection,
+        rule: it.rule.as_deref(),
+    });
     let evidence = RuleEvidence::new(&Vec::from_iter(controls));
     let random_cases = own_cases.iter().filter(|it| it.selection == Selection::Random);
     let random_outcomes = Vec::from_iter(random_cases.map(|it| it.has_finding));

@@ -31,10 +31,21 @@ pub(crate) struct Group<'a> {
 }
 
 /// Measures the share of the draw. A model's high scores all lead to a control, so the random
-/// controls among them are the drawn share of these declarations.
+/// controls among them are the share of a complete draw.
 #[derive(Default)]
 pub(crate) struct DrawShare {
     high_by_day: BTreeMap<Date, Split>,
+    /// The number of high scores that other selections have taken from the model.
+    taken: u32,
+}
+
+/// The cause of a control that has a high score of the selecting model.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum High {
+    Drawn,
+    Selected,
+    /// A rule or an officer selected the control.
+    Taken,
 }
 
 /// A number of controls, and how many of them were drawn at random.
@@ -76,8 +87,9 @@ pub(crate) struct Doubt {
 
 impl DrawShare {
     /// Counts a control that has a high score of the selecting model.
-    pub(crate) fn count(&mut self, day: Date, is_drawn: bool) {
-        self.high_by_day.entry(day).or_default().add(is_drawn);
+    pub(crate) fn count(&mut self, day: Date, cause: High) {
+        self.high_by_day.entry(day).or_default().add(cause == High::Drawn);
+        self.taken += u32::from(cause == High::Taken);
     }
 
     /// Returns the controls with high scores on some days.
@@ -95,7 +107,8 @@ impl DrawShare {
         tested: &[&Scores],
     ) -> Option<Doubt> {
         let Split { drawn, total } = self.split(..);
-        let weight = (total + drawn / 2).checked_div(drawn);
+        // A draw after the other selections has covered only the high scores that they left.
+        let weight = (total - self.taken + drawn / 2).checked_div(drawn);
         let is_measured = |index: &usize| {
             let day = cases[*index].consignment.day;
             weight.is_some()

@@ -67,6 +67,7 @@ export function EntryFields({ correctedId }: { correctedId?: string }): ReactEle
             pointer="/selection/rule"
             applies={reason === "risk-rule" || reason === "random"}
             optional={reason !== "risk-rule"}
+            hint={reason === "random" ? t("ruleOfRandomHint") : undefined}
           />
           <SchemaField
             pointer="/selection/model"

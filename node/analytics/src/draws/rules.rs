@@ -13,7 +13,7 @@ use std::{
 use precinto_protocol::aeo::Date;
 
 use super::{MAX_RUN_CHANCE, long_runs, may_be_by_model, runs_between};
-use crate::label::{RuleId, Selection};
+use crate::label::{RuleName, Selection};
 
 /// Fewer witnesses than this confirm nothing, because a long run without one would seem normal.
 const MIN_WITNESSES: usize = 10;
@@ -26,7 +26,7 @@ const MIN_CONTROLS_OF_RULE: usize = 100;
 pub(crate) struct Control<'a> {
     pub(crate) day: Date,
     pub(crate) selection: &'a Selection,
-    pub(crate) rule: Option<RuleId>,
+    pub(crate) rule: Option<&'a str>,
 }
 
 /// The days and the rules for which witnesses confirm the draw.
@@ -36,9 +36,9 @@ pub(crate) struct RuleEvidence {
     /// The days on which no rule has witnesses.
     gaps: Vec<RangeInclusive<Date>>,
     /// The rules that are checked on their own.
-    frequent: BTreeSet<RuleId>,
+    frequent: BTreeSet<RuleName>,
     /// The days on which a rule has no witnesses. `None` stands for the rare rules.
-    gaps_by_rule: BTreeMap<Option<RuleId>, Vec<RangeInclusive<Date>>>,
+    gaps_by_rule: BTreeMap<Option<RuleName>, Vec<RangeInclusive<Date>>>,
 }
 
 impl RuleEvidence {
@@ -47,11 +47,11 @@ impl RuleEvidence {
         let mut random = Vec::new();
         let mut selected = Vec::new();
         // Each rule has its numbers of selections and of random controls.
-        let mut counts = BTreeMap::<RuleId, (usize, usize)>::new();
+        let mut counts = BTreeMap::<&str, (usize, usize)>::new();
         for (index, Control { selection, rule, .. }) in controls.iter().enumerate() {
             if **selection == Selection::Random {
                 random.push(index);
-                rule.inspect(|it| counts.entry(*it).or_default().1 += 1);
+                rule.inspect(|it| counts.entry(it).or_default().1 += 1);
             } else if let Some(rule) = rule.filter(|_| may_be_by_model(selection)) {
                 selected.push(index);
                 counts.entry(rule).or_default().0 += 1;
@@ -59,7 +59,7 @@ impl RuleEvidence {
         }
         // Some systems write the name of the draw itself into its results.
         let is_witness = |index: &usize| {
-            let count = controls[*index].rule.map(|it| counts[&it]);
+            let count = controls[*index].rule.map(|it| counts[it]);
             count.is_some_and(|(selections, drawn)| selections > 0 && 2 * drawn <= random.len())
         };
         let witnesses = Vec::from_iter(random.iter().copied().filter(is_witness));
@@ -76,14 +76,14 @@ impl RuleEvidence {
         let mut evidence = RuleEvidence {
             has_witnesses: true,
             gaps: long_runs(&witnesses, [&selected, &random]).into_iter().map(days).collect(),
-            frequent: frequent.map(|(rule, _)| *rule).collect(),
+            frequent: frequent.map(|(rule, _)| (*rule).into()).collect(),
             gaps_by_rule: BTreeMap::new(),
         };
         selected.retain(|it| evidence.has_witnesses_on(controls[*it].day));
         let mut by_rule = BTreeMap::<_, [Vec<usize>; 2]>::new();
         for (kind, indices) in [&selected, &witnesses].into_iter().enumerate() {
             for index in indices {
-                let key = controls[*index].rule.filter(|it| evidence.frequent.contains(it));
+                let key = controls[*index].rule.and_then(|it| evidence.frequent.get(it).cloned());
                 by_rule.entry(key).or_default()[kind].push(*index);
             }
         }
@@ -109,8 +109,8 @@ impl RuleEvidence {
     }
 
     /// Whether the draw came before the `rule` that selected a control on `day`.
-    pub(crate) fn confirms(&self, day: Date, rule: Option<RuleId>) -> bool {
-        let gaps = self.gaps_by_rule.get(&rule.filter(|it| self.frequent.contains(it)));
+    pub(crate) fn confirms(&self, day: Date, rule: Option<&str>) -> bool {
+        let gaps = self.gaps_by_rule.get(&rule.and_then(|it| self.frequent.get(it).cloned()));
         rule.is_some()
             && self.has_witnesses_on(day)
             && !gaps.into_iter().flatten().any(|it| it.contains(&day))
@@ -128,7 +128,7 @@ mod tests {
         let mut controls = Vec::new();
         for day in 0..1_000 {
             let mut add = |selection, rule: Option<&str>| {
-                controls.push(Control { day: Date(day), selection, rule: rule.map(RuleId::new) });
+                controls.push((Date(day), selection, rule.map(String::from)));
             };
             (0..5).for_each(|_| add(&Selection::Random, name_if_drawn(day, "")));
             for (offset, rule) in (0..).zip(["a", "b", &format!("rare-{}", day * 7 / 10 % 50)]) {
@@ -138,11 +138,16 @@ mod tests {
                 }
             }
         }
-        RuleEvidence::new(&controls)
+        let controls = controls.iter().map(|(day, selection, rule)| Control {
+            day: *day,
+            selection,
+            rule: rule.as_deref(),
+        });
+        RuleEvidence::new(&Vec::from_iter(controls))
     }
 
     fn confirmed(evidence: &RuleEvidence, day: u32) -> [bool; 3] {
-        ["a", "b", "rare-1"].map(|it| evidence.confirms(Date(day), Some(RuleId::new(it))))
+        ["a", "b", "rare-1"].map(|it| evidence.confirms(Date(day), Some(it)))
     }
 
     #[test]

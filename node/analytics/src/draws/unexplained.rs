@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Draws, MIN_SELECTIONS, RuleEvidence, may_be_by_model, random_during};
+use super::{Draws, MIN_SELECTIONS, RuleEvidence, during, may_be_by_model, random_during};
 use crate::{
     evaluation::Case,
     sensitivity::{DrawShare, Group, Scores},
@@ -39,7 +39,7 @@ fn unconfirmed_parts(
 ) -> Vec<[Vec<usize>; 2]> {
     let day = |index: &usize| cases[*index].consignment.day;
     let is_open = |index: &&usize| {
-        !evidence.confirms(day(index), cases[**index].result.and_then(|it| it.rule))
+        !evidence.confirms(day(index), cases[**index].result.and_then(|it| it.rule.as_deref()))
     };
     let mut all = Vec::from_iter(selected.iter().filter(is_open).chain(random).copied());
     all.sort_unstable();
@@ -62,6 +62,30 @@ fn change_hit_rate(cases: &[Case<'_>], Group { selected, random }: Group<'_>) ->
 }
 
 impl Draws {
+    /// Leaves out the random controls of the days on which some rules have witnesses, and others
+    /// that matter have none.
+    pub(super) fn check_witnesses(&mut self, cases: &[Case<'_>], evidence: &RuleEvidence) {
+        let is_selected =
+            |index: &usize| cases[*index].result.is_some_and(|it| may_be_by_model(&it.selection));
+        let rule = |index: usize| cases[index].result?.rule.as_deref();
+        let precedes_draw = |index: &usize| {
+            let day = cases[*index].consignment.day;
+            rule(*index).is_some()
+                && evidence.has_witnesses_on(day)
+                && !evidence.confirms(day, rule(*index))
+        };
+        let selected = Vec::from_iter((0..cases.len()).filter(is_selected).filter(precedes_draw));
+        let random = random_during(cases, &selected);
+        if selected.len() >= MIN_SELECTIONS
+            && change_hit_rate(cases, Group { selected: &selected, random: &random })
+        {
+            self.unverifiable.extend(random);
+            self.selections.extend(during(cases, &selected).filter(is_selected));
+            self.preceding_rules
+                .extend(selected.iter().filter_map(|it| rule(*it)).map(String::from));
+        }
+    }
+
     /// Tries to refute the draw: first by the number of findings, and then by the effect of the
     /// selections on the `tested` models.
     pub(super) fn check_unexplained(
@@ -121,8 +145,7 @@ impl Draws {
             if !change_hit_rate(cases, Group { selected: &selected, random: &random }) {
                 continue;
             }
-            random
-                .retain(|it| !self.among_the_rest.contains(it) && !self.unverifiable.contains(it));
+            random.retain(|it| !self.is_left_out(*it));
             if !random.is_empty() {
                 let results = selected.iter().filter_map(|it| cases[*it].result);
                 let selectors = results.map(|it| it.selection.model_name().map(String::from));

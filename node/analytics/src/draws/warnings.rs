@@ -45,7 +45,8 @@ impl Unconfirmed {
         let mut message = format!(
             "From {first} to {last}, nothing confirms that the random draw came before the \
              selections of {}. The figures on these random controls hold for the declarations that \
-             the draw covered. If it came second, all declarations have a higher hit rate.",
+             the draw covered. If it came second, all declarations have a higher hit rate, and \
+             models may rank otherwise on them.",
             join_selectors(&self.selectors)
         );
         if self.selectors.contains(&None) {
@@ -70,44 +71,41 @@ impl Draws {
         self.unchecked_warning().into_iter().chain(self.undecided_warning()).collect()
     }
 
-    /// Returns a warning if the lack of scores removes controls from a test.
+    /// Returns a warning if a test leaves out random controls whose draw is in doubt.
     pub(crate) fn unchecked_warning(&self) -> Option<Warning> {
-        let selectors = join_selectors(&self.unchecked);
-        let effect = match self.unverifiable.len() {
-            0 => return None,
-            count
-                if let Some((first, last)) =
-                    self.short_days.first().zip(self.short_days.last()) =>
-            {
-                let message = format!(
-                    "From {first} to {last}, the random controls have too few findings for a draw among \
-                     all declarations, compared with the selections of {selectors}. They may have been \
-                     drawn after those selections, so {count} of them do not count as random. {}",
-                    self.remedy()
-                );
-                return Some(Warning::new(UNCHECKED_DRAW, message));
-            }
-            count if self.is_contradicted => format!(
-                "The result depends on that, because the AUC is much lower with those selections than on \
-                 the random controls alone. The {count} random controls therefore do not count as random."
-            ),
-            count => format!("The {count} random controls therefore do not count as random."),
-        };
-        let message = format!(
-            "The node cannot check that the random controls were drawn before the selections of \
-             {selectors}. {effect} {}",
-            self.remedy()
-        );
-        Some(Warning::new(UNCHECKED_DRAW, message))
+        self.unverifiable_warning(self.unverifiable.len() as u64)
     }
 
-    /// Returns the warning for a verdict that leaves out so many random `controls` without a check.
+    /// Returns the warning for a test or a verdict that leaves out so many random `controls`.
     pub(crate) fn unverifiable_warning(&self, controls: u64) -> Option<Warning> {
-        let message = format!(
-            "{controls} random controls are left out, because the node cannot check that they were \
-             drawn before the selections. {}",
-            self.remedy()
-        );
+        let selectors = join_selectors(&self.unchecked);
+        let cause = if !self.preceding_rules.is_empty() {
+            let rules = self.preceding_rules.iter().take(MAX_SELECTORS).map(String::as_str);
+            format!(
+                "Drawn results name some rules, but for too long none names {}{}. The draw seems to \
+                 have come after those selections.",
+                Vec::from_iter(rules).join(" or "),
+                if self.preceding_rules.len() > MAX_SELECTORS { " or others" } else { "" }
+            )
+        } else if let Some((first, last)) = self.short_days.first().zip(self.short_days.last()) {
+            format!(
+                "From {first} to {last}, the random controls have too few findings for a draw among \
+                 all declarations, compared with the selections of {selectors}. They may have been \
+                 drawn after those selections."
+            )
+        } else {
+            let effect = match self.is_contradicted {
+                true => {
+                    " The result depends on that, because the AUC is much lower with those \
+                         selections than on the random controls alone."
+                }
+                false => "",
+            };
+            format!(
+                "The node cannot check that they were drawn before the selections of {selectors}.{effect}"
+            )
+        };
+        let message = format!("{controls} random controls are left out. {cause} {}", self.remedy());
         (controls > 0).then(|| Warning::new(UNCHECKED_DRAW, message))
     }
 

@@ -1,9 +1,11 @@
 //! The check of the draw while both rules and a model select.
 
-use precinto_analytics::Review;
+use std::collections::BTreeMap;
+
+use precinto_analytics::{Fingerprint, Review};
 
 use crate::{
-    codes,
+    OWN, codes, input,
     replacement::{AUC_90, Generator, control, external, history, review},
 };
 
@@ -83,4 +85,60 @@ fn a_refuted_draw_counts_again_from_the_day_on_which_results_confirm_it() {
     // More findings alone may be chance.
     let unproven = test_beside_rules(|day| day >= 60, (0, "model"), |_| false);
     assert_eq!(auc_on_random(&unproven), None);
+}
+
+/// Compares a challenger that finds the fraud of the rule `hidden` with `old/1`, which is blind to
+/// it and has the lower AUC on all declarations. The rule `obvious` takes half of the high scores
+/// of `old/1`. Returns the comparison, and the test of `old/1` alone.
+fn compare_beside_rules(rules_before_draw: &[&str], names_rules: bool) -> [Review; 2] {
+    let mut generator = Generator(5);
+    let mut controls = Vec::new();
+    let mut file = BTreeMap::new();
+    for number in 0..24_000 {
+        let is_hidden = generator.uniform() < 0.1;
+        let is_irregular = generator.uniform() < if is_hidden { 0.8 } else { 0.06 };
+        let score = generator.score(AUC_90, is_irregular && !is_hidden);
+        let challenger = generator.score(2.0 * AUC_90, is_hidden);
+        let is_obvious = score > 0.585 && number % 2 == 0;
+        let rule = is_hidden.then_some("hidden").or(is_obvious.then_some("obvious"));
+        let is_in_draw = rule.is_none_or(|it| !rules_before_draw.contains(&it));
+        let reason = match rule {
+            _ if generator.uniform() < 0.1 && is_in_draw => "random",
+            Some(_) => "risk-rule",
+            None if score > 0.585 => "model",
+            None => continue,
+        };
+        let mut control = control(number, number / 200, is_irregular, (reason, "old/1", score));
+        if let Some(rule) = rule.filter(|_| names_rules || reason != "random") {
+            control["selection"]["rule"] = rule.into();
+        }
+        file.insert(Fingerprint::from_record(&input(OWN, &control).record), challenger);
+        controls.push(control);
+    }
+    let history = history(&controls);
+    let models = vec![external("new/1", 0, None), external("old/1", 1, None)];
+    [
+        review(&history, models, Some(&file)),
+        review(&history, vec![external("old/1", 1, None)], None),
+    ]
+}
+
+#[test]
+fn a_challenger_that_finds_what_a_rule_selects_does_not_lose_on_a_draw_after_that_rule() {
+    for (rules_before_draw, named) in [(&["hidden"][..], true), (&["hidden", "obvious"], false)] {
+        for review in compare_beside_rules(rules_before_draw, named) {
+            assert_eq!((review.cases, &review.difference), (0, &None), "{rules_before_draw:?}");
+            let warning = review.warnings.iter().find(|it| it.code == "unchecked-draw").unwrap();
+            assert_eq!(warning.message.contains("none names hidden."), named, "{warning:?}");
+        }
+    }
+}
+
+#[test]
+fn a_complete_draw_counts_although_rules_take_many_of_the_models_high_scores() {
+    for named in [true, false] {
+        let [comparison, alone] = compare_beside_rules(&[], named);
+        assert!(comparison.difference.unwrap().auc.low.0 > 0.0, "{named}");
+        assert_eq!(draw_warnings(&alone), Vec::from_iter((!named).then_some("unconfirmed-draw")));
+    }
 }

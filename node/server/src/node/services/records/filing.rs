@@ -60,9 +60,7 @@ fn refuse_conflicts(
 ) {
     let mut counts = BTreeMap::<&str, usize>::new();
     let references = validation_results.iter().map(|it| it.as_ref().ok()?.reference());
-    let written = Vec::from_iter(references.map(|it| it.map(String::from)));
-    let references =
-        Vec::from_iter(written.iter().map(|it| it.as_deref().map(without_zero_fractions)));
+    let references = Vec::from_iter(references.map(|it| it.map(without_zero_fractions)));
     references.iter().flatten().for_each(|it| *counts.entry(it).or_default() += 1);
     let repeated = (0..documents.len())
         .filter(|index| references[*index].as_deref().is_some_and(|it| counts[it] > 1));
@@ -70,14 +68,8 @@ fn refuse_conflicts(
         record_type,
         repeated.map(|index| (index, documents[index].document.as_str())),
     ) {
-        let spellings = match [index, other].map(|it| &written[it]) {
-            [Some(own), Some(rival)] if own != rival => {
-                format!(" ({own} and {rival} are one number)")
-            }
-            _ => String::new(),
-        };
         let hint = format!(
-            "has the same reference as the different document {} of this request{spellings}; keep only one",
+            "has the same reference as the different document {} of this request; keep only one",
             other + 1
         );
         let problem = Problem { pointer: String::new(), code: Fault::Contradiction, hint };
