@@ -49,7 +49,9 @@ impl ErrorGroups {
             output::notice(format_args!("... and {} more errors", self.other_errors));
         }
         if self.other_errors > 0 || self.errors.iter().any(|it| it.count > 1) {
-            output::notice(format_args!("To list every error with its line, pass --errors FILE."));
+            output::notice(format_args!(
+                "The option --errors FILE writes every error with its line."
+            ));
         }
     }
 }

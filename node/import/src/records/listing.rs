@@ -10,7 +10,9 @@ use precinto_tabular::{Error, Format, Head, MAX_FILE_BYTES, MAX_ROW_BYTES, json_
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::value::RawValue;
 
-use super::{Record, RecordType, RefusedRecord, Summary, find_conflicts, tree::Tree};
+use super::{
+    CONFLICT_ADVICE, Record, RecordType, RefusedRecord, Summary, find_conflicts, tree::Tree,
+};
 use crate::{Place, RowError};
 
 /// One line of an export.
@@ -132,8 +134,9 @@ pub(super) fn read<E>(
             if let Some(other) = conflicts.get(place) {
                 let reason =
                     format!("the different document on line {other} has the same reference");
-                return Err(RowError::for_row(*place, reason, "keep only one of the lines")
-                    .coded("contradiction"));
+                return Err(
+                    RowError::for_row(*place, reason, CONFLICT_ADVICE).coded("contradiction")
+                );
             }
             let line = line.as_ref().ok_or_else(invalid)?;
             let document =

@@ -45,7 +45,7 @@ use self::{
 pub use self::{
     exported::{Export, ExportedRow},
     listing::ExportLine,
-    rivals::find_conflicts,
+    rivals::{CONFLICT_ADVICE, find_conflicts},
     spellings::{other_spellings, without_zero_fractions},
     units::{AmountColumn, Measure, UnitChoice, UnitQuestion},
 };

@@ -8,6 +8,10 @@ use serde_json::Value;
 
 use super::{layout::key_field_of, spellings::without_zero_fractions};
 
+/// The advice for conflicting documents. Their references may look different.
+pub const CONFLICT_ADVICE: &str =
+    "keep only one, or change a reference: 12 and 12.0 count as the same";
+
 /// A document's hashes and position. Sorting makes documents with the same reference adjacent.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct HashedDocument<Position> {

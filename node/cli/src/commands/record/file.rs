@@ -14,7 +14,7 @@ use precinto_client::{
 };
 use precinto_import::{
     Place, RowError,
-    records::{ExportLine, find_conflicts},
+    records::{CONFLICT_ADVICE, ExportLine, find_conflicts},
 };
 use precinto_protocol::commitment::RecordType;
 use precinto_records::{
@@ -194,7 +194,7 @@ fn refuse_conflicts(
         find_conflicts(record_type, valid.map(|it| (it.place, it.text.as_str())))
     {
         let hint = format!(
-            "has the same reference as the different document on line {conflicting_place}; keep only one"
+            "has the same reference as the different document on line {conflicting_place}; {CONFLICT_ADVICE}"
         );
         let code = precinto_records::Fault::Contradiction.code().into();
         let faults = vec![Fault { pointer: String::new(), code, hint }];

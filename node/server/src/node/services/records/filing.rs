@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use precinto_exchange::{Entry, IdKeys, Opening, Proposal, VersionRef};
-use precinto_import::records::{find_conflicts, without_zero_fractions};
+use precinto_import::records::{CONFLICT_ADVICE, find_conflicts, without_zero_fractions};
 use precinto_ports::{
     AcceptedChange, FilingError, NodeError, OfficerCall, RecordVerdict, Submission,
 };
@@ -69,7 +69,7 @@ fn refuse_conflicts(
         repeated.map(|index| (index, documents[index].document.as_str())),
     ) {
         let hint = format!(
-            "has the same reference as the different document {} of this request; keep only one",
+            "has the same reference as the different document {} of this request; {CONFLICT_ADVICE}",
             other + 1
         );
         let problem = Problem { pointer: String::new(), code: Fault::Contradiction, hint };
