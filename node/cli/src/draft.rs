@@ -36,15 +36,16 @@ const INTRODUCTION: &str = "\
 #    In place of value = \"...\", a field can have column = \"HEADING\". The translation \"\" leaves a field empty.
 # 3. If the list below has codes for a column that you assign, check and copy them: { column = \"HEADING\", codes = { ... } }.
 #    If the reference has a digest, add the column to it, unless it is private: operators, plates, seals, remarks and the like.
-# 4. Delete the line draft = true, and run the import again with --mapping. With --dry-run, you see the result first.
+# 4. Remove the rows of totals and subtotals from the file: the import may file them as records.
+# 5. Delete the line draft = true, and run the import again with --mapping. With --dry-run, you see the result first.
 #    One invalid row stops the import, unless you pass --skip-bad.
 draft = true
 ";
 
 const STATED_UNITS: &str = "
 # Each column of masses, quantities or money needs a scale, which states its unit. A mass has scale = 0 for kilograms,
-# 3 for tonnes, or -3 for grams. Other amounts have 0, 3 for thousands, or 6 for millions. A column needs no scale if its
-# heading is the name of its field, or if another column has its units. Numbers with more than 9 decimals also need round = 9.
+# 3 for tonnes, 6 for thousands of tonnes, or -3 for grams. Other amounts have 0, 3 for thousands, or 6 for millions.
+# A column needs no scale if its heading is the name of its field, or if another column has its units.
 stated_units = true
 ";
 
@@ -56,7 +57,7 @@ const REFUSALS: &str = "
 const OTHER_UNIT: &str = "\
 Another unit, such as pounds: choose no line, which stops the import, and convert the column in the file.
 A quantity needs no conversion if its unit has a code, such as LBR.
-For another power of ten, such as thousands of tonnes, write that scale.";
+For another power of ten, write that scale, such as 6 for thousands of tonnes.";
 
 const DIGEST_EXPLANATION: &str = "\
 A digest derives the reference from all imported columns. Partners see the reference, so leave out operators, remarks, notes,

@@ -207,7 +207,12 @@ impl Mapping {
     pub fn is_known(&self, heading: &str, field_for: impl Fn(&str) -> Option<String>) -> bool {
         let mut mapped_columns =
             self.fields.values().flat_map(|it| it.0.column.iter().chain(&it.0.columns));
-        field_for(heading).is_some() || mapped_columns.any(|column| eq_folded(column, heading))
+        // The position `#1` must not match the number 1 in a row of data.
+        let names_heading = |column: &String| match position(column, &[]) {
+            Some(_) => column == heading,
+            None => eq_folded(column, heading),
+        };
+        field_for(heading).is_some() || mapped_columns.any(names_heading)
     }
 }
 

@@ -176,7 +176,8 @@ impl Steps {
         if matches!(self.class, Class::Key | Class::Identifier)
             && cell.text().eq_ignore_ascii_case("NA")
         {
-            return Err(placeholder_error(cell));
+            let hint = r#"if it is a real value, add codes = { NA = "NA", "*" = "*" } to each field that reads this column; otherwise write the value, or read this text as an empty cell"#;
+            return Err(Misread { hint: hint.into(), ..placeholder_error(cell) });
         }
         let is_padded = matches!(cell, Cell::Formatted(it) if it.padded);
         if !is_padded

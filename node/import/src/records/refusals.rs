@@ -15,18 +15,21 @@ use crate::{
 /// The errors of a text that is no date. The draft asks about the others, such as a missing zone.
 const DATE_ERRORS: [&str; 2] = ["bad-date", "bad-time"];
 
+/// The code of an error, and its text for one value.
+type Cause = (&'static str, String);
+
 /// Returns one example for each cause of a refusal. `kind` is that of the column's field, if the
 /// column has one, and `spelling` has the file's conventions.
 pub(super) fn examples(column: &Column, kind: Option<&Kind>, spelling: &Spelling) -> Vec<String> {
     let Some(kind) = kind.cloned().or_else(|| apparent_kind(column)) else { return Vec::new() };
     let chapters = CodeList::named("hs-chapters");
-    let mut found: Vec<(String, &Cell)> = Vec::new();
+    let mut found: Vec<(Cause, &Cell)> = Vec::new();
     for (cell, _) in column.values.iter().filter(|(cell, _)| !is_placeholder(cell.text())) {
         let cause = cause(&kind, cell, spelling, &chapters);
-        let new_cause = cause.filter(|cause| found.iter().all(|it| it.0 != *cause));
+        let new_cause = cause.filter(|cause| found.iter().all(|(known, _)| known.0 != cause.0));
         found.extend(new_cause.map(|it| (it, cell)));
     }
-    found.iter().map(|(cause, cell)| format!("{:?} {cause}", shortened(cell.text()))).collect()
+    found.iter().map(|((_, cause), cell)| format!("{:?} {cause}", shortened(cell.text()))).collect()
 }
 
 fn apparent_kind(column: &Column) -> Option<Kind> {
@@ -44,30 +47,34 @@ fn apparent_kind(column: &Column) -> Option<Kind> {
     }
 }
 
-fn cause(kind: &Kind, cell: &Cell, spelling: &Spelling, chapters: &CodeList) -> Option<String> {
+fn cause(kind: &Kind, cell: &Cell, spelling: &Spelling, chapters: &CodeList) -> Option<Cause> {
     match kind {
         Kind::Time => match spelling.time(cell) {
             Ok(time) => {
                 let is_early =
                     time.get(..7)?.parse().ok().is_none_or(|it: Month| it < Month::FIRST);
-                is_early.then(|| format!("is before {}", Month::FIRST))
+                is_early.then(|| ("out-of-range", format!("is before {}", Month::FIRST)))
             }
-            Err(error) => DATE_ERRORS.contains(&error.code).then(|| "is no date".into()),
+            Err(error) => {
+                DATE_ERRORS.contains(&error.code).then(|| ("bad-date", "is no date".into()))
+            }
         },
         Kind::Decimal(_) => match kind.read(cell, spelling) {
-            Ok(number) => (decimals(number.as_str()?) > MAX_DECIMALS).then(|| {
-                format!(
+            Ok(number) => {
+                let text = format!(
                     "has more than {MAX_DECIMALS} decimals, so it may need round = {MAX_DECIMALS}"
-                )
-            }),
-            Err(error) => error.remedy.is_none().then_some(error.reason),
+                );
+                (decimals(number.as_str()?) > MAX_DECIMALS).then_some(("wrong-form", text))
+            }
+            Err(error) => error.remedy.is_none().then_some((error.code, error.reason)),
         },
         Kind::Hs => {
             let code = Kind::TariffLine.read(cell, spelling).ok()?;
             // An odd number of digits has lost a zero, which the mapping can restore.
             let chapter = code.as_str().filter(|it| it.len().is_multiple_of(2))?.get(..2)?;
             let is_known = chapters.codes.iter().any(|it| it.code == chapter);
-            (!is_known).then(|| "is in no chapter of the Harmonized System".into())
+            (!is_known)
+                .then(|| ("unknown-code", "is in no chapter of the Harmonized System".into()))
         }
         _ => None,
     }

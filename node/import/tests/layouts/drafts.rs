@@ -449,3 +449,38 @@ fn a_draft_announces_the_values_that_an_import_would_refuse() {
         ]
     );
 }
+
+/// Imports the amounts of a table of countries and years, and returns them with the refused lines.
+fn import_by_country(rows: &[String], fields: Value) -> (usize, Vec<u64>) {
+    let mut mapping = json!({"stated_units": true, "zone": "UTC", "fields": {
+        "kind": {"value": "control"}, "controlled": {"value": "2020-12-31"},
+        "direction": {"value": "import"}, "transport_mode": {"value": "1"},
+        "selection/reason": {"value": "officer"}, "controls/0": {"value": "40"},
+        "result": {"value": "A1"}, "author/method": {"value": "goods"},
+        "hs_edition": {"value": "2022"}, "lines/0/hs": {"value": "070999"},
+    }});
+    mapping["fields"].as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    let mapping = serde_json::from_value(mapping).unwrap();
+    let (documents, errors, _) = import_results(rows.join("\n").as_bytes(), &mapping).unwrap();
+    (documents.len(), errors.iter().map(|it| it.line).collect())
+}
+
+#[test]
+fn a_number_in_the_data_never_makes_its_row_the_headings() {
+    let mut rows = vec!["Country,2018,2019,2020".to_owned()];
+    rows.extend((10..30).map(|it| format!("C{it},50,60,{it}")));
+    rows.extend(["X,1,1,4", "Y,2020,2020,2020", "Z,5,6,7"].map(String::from));
+    for amount in ["#4", "2020"] {
+        let fields = json!({"reference": "#1", "lines/0/net_mass": {"column": amount, "scale": 0}});
+        assert_eq!(import_by_country(&rows, fields), (23, vec![]), "{amount}");
+    }
+}
+
+#[test]
+fn a_total_with_a_remark_gets_no_derived_reference() {
+    let rows = ["Goods,2020", "Onions,5", "TOTAL (with islands),5", "Leeks,7"].map(String::from);
+    let fields = json!({
+        "reference": {"digest": ["2020"]}, "lines/0/net_mass": {"column": "2020", "scale": 0},
+    });
+    assert_eq!(import_by_country(&rows, fields), (2, vec![3]));
+}

@@ -36,12 +36,12 @@ fn is_sum(cell: &Cell) -> bool {
 }
 
 impl Row {
-    /// Whether the row has a label such as `Total`, followed only by sums. Such a row is a note
+    /// Whether the row has a label such as `Total` or `Total (kg)`, followed only by sums. Such a row is a note
     /// only if it is below the table, and mostly empty.
     pub fn looks_like_total(&self) -> bool {
         let mut values = self.cells.iter().filter(|it| !it.is_empty());
-        values.next().is_some_and(|label| TOTAL_LABELS.contains(&fold(label.text()).as_str()))
-            && values.all(is_sum)
+        let label = values.next().and_then(|it| it.text().split('(').next());
+        label.is_some_and(|it| TOTAL_LABELS.contains(&fold(it).as_str())) && values.all(is_sum)
     }
 }
 

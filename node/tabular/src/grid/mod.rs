@@ -8,7 +8,9 @@ mod tiers;
 pub(crate) use area::Area;
 pub(crate) use body::Body;
 
-use crate::{Cell, Error, Format, Head, MAX_ROW_BYTES, Options, Remedy};
+use std::collections::BTreeSet;
+
+use crate::{Cell, Error, Format, Head, MAX_ROW_BYTES, Options, Remedy, fold};
 
 /// The search for the heading row examines at most this many non-empty lines.
 const SAMPLE_LINES: usize = 100;
@@ -161,7 +163,9 @@ impl Sample {
     /// as a heading.
     pub(crate) fn find_headings(&self, is_known: &dyn Fn(&str) -> bool) -> Result<Headings, Error> {
         let count_known = |line: &Line| {
-            line.cells.iter().filter(|cell| !cell.is_empty() && is_known(cell.text())).count()
+            // A heading such as `2020` can occur as a value, several times in one row of data.
+            let known = line.cells.iter().filter(|cell| !cell.is_empty() && is_known(cell.text()));
+            BTreeSet::from_iter(known.map(|cell| fold(cell.text()))).len()
         };
         let line = match self.heading_row {
             Some(number) => self.lines.iter().find(|it| it.number == number).ok_or_else(|| {
