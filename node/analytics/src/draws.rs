@@ -97,6 +97,8 @@ pub(crate) struct Draws {
     is_contradicted: bool,
     /// The rules whose selections have preceded the draw, as their lack of witnesses shows.
     preceding_rules: BTreeSet<RuleName>,
+    /// The first and the last day of those selections.
+    preceding_days: Option<(Date, Date)>,
     /// The days on which the random controls have too few findings for a complete draw.
     pub(crate) shortfalls: Vec<Days>,
     /// The days of the random controls that the `shortfalls` remove.

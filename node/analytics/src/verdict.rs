@@ -237,6 +237,13 @@ impl Judgement {
             );
             judgement.warnings.push(Warning::new("scores-not-recorded", message));
         }
+        let RecentCases { from, until, random, metrics, .. } = &judgement.recent;
+        let rests_on_random = *random && metrics.is_some() || judgement.selections.is_some();
+        let days = Date::parse(from).unwrap_or(Date(0))..=Date::parse(until).unwrap_or(newest);
+        if rests_on_random && draws.unconfirmed.days.values().any(|it| days.contains(it)) {
+            judgement.summary += " Nothing confirms that the draw came first, so this holds only \
+                                  for the declarations that the draw covered.";
+        }
         // Count only the recent controls, so that the warning ends after the draw is corrected.
         let recent = cases.iter().filter(|(case, _)| age_days(case, cases) < IN_USE_DAYS);
         let left_out = recent.filter(|(case, _)| case.is_unfair_draw());

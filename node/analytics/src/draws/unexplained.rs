@@ -79,6 +79,8 @@ impl Draws {
         if selected.len() >= MIN_SELECTIONS
             && change_hit_rate(cases, Group { selected: &selected, random: &random })
         {
+            let day = |index: Option<&usize>| index.map(|it| cases[*it].consignment.day);
+            self.preceding_days = day(selected.first()).zip(day(selected.last()));
             self.unverifiable.extend(random);
             self.selections.extend(during(cases, &selected).filter(is_selected));
             self.preceding_rules

@@ -79,11 +79,11 @@ impl Draws {
     /// Returns the warning for a test or a verdict that leaves out so many random `controls`.
     pub(crate) fn unverifiable_warning(&self, controls: u64) -> Option<Warning> {
         let selectors = join_selectors(&self.unchecked);
-        let cause = if !self.preceding_rules.is_empty() {
+        let cause = if let Some((first, last)) = self.preceding_days {
             let rules = self.preceding_rules.iter().take(MAX_SELECTORS).map(String::as_str);
             format!(
-                "Drawn results name some rules, but for too long none names {}{}. The draw seems to \
-                 have come after those selections.",
+                "From {first} to {last}, drawn results name other rules, but not {}{}. The draw \
+                 seems to have come after those selections.",
                 Vec::from_iter(rules).join(" or "),
                 if self.preceding_rules.len() > MAX_SELECTORS { " or others" } else { "" }
             )

@@ -129,7 +129,7 @@ fn a_challenger_that_finds_what_a_rule_selects_does_not_lose_on_a_draw_after_tha
         for review in compare_beside_rules(rules_before_draw, named) {
             assert_eq!((review.cases, &review.difference), (0, &None), "{rules_before_draw:?}");
             let warning = review.warnings.iter().find(|it| it.code == "unchecked-draw").unwrap();
-            assert_eq!(warning.message.contains("none names hidden."), named, "{warning:?}");
+            assert_eq!(warning.message.contains("but not hidden."), named, "{warning:?}");
         }
     }
 }
@@ -139,6 +139,8 @@ fn a_complete_draw_counts_although_rules_take_many_of_the_models_high_scores() {
     for named in [true, false] {
         let [comparison, alone] = compare_beside_rules(&[], named);
         assert!(comparison.difference.unwrap().auc.low.0 > 0.0, "{named}");
+        let summary = &alone.models[0].judgement.summary;
+        assert_eq!(summary.contains("only for the declarations that the draw covered"), !named);
         assert_eq!(draw_warnings(&alone), Vec::from_iter((!named).then_some("unconfirmed-draw")));
     }
 }

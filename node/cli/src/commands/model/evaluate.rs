@@ -53,7 +53,9 @@ impl Evaluate {
             [model] => print_details(&review, model),
             models => {
                 summary(&review).iter().for_each(|it| output::line(format_args!("{it}")));
-                for ReviewedModel { judgement, .. } in models {
+                // Each model's own figures would suggest the winner that the draw leaves open.
+                let is_open = obstacles(&review).any(|it| it.code == UNCHECKED_DRAW);
+                for ReviewedModel { judgement, .. } in models.iter().filter(|_| !is_open) {
                     output::line(format_args!("\n{}", judgement.summary));
                 }
             }
