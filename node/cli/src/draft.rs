@@ -287,6 +287,10 @@ fn render_draft(draft: &Draft) -> String {
         out += if index == 0 { "\n# Columns that are not read:\n" } else { "" };
         write_unread_column(&mut out, column);
     }
+    for sentence in &draft.stray_rows {
+        out.push('\n');
+        write_comment(&mut out, &format!("CHECK: {sentence}"));
+    }
     write_refusals(&mut out, draft);
     if !draft.optional.is_empty() {
         out.push('\n');

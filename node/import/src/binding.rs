@@ -313,7 +313,7 @@ fn origin(rule: &Rule, key: &str, headings: &[String]) -> Result<Origin, String>
 }
 
 /// Returns the index of `column`, which is a heading or a position such as `#7`.
-fn find_column(column: &str, headings: &[String]) -> Result<usize, String> {
+pub(crate) fn find_column(column: &str, headings: &[String]) -> Result<usize, String> {
     if let Some(index) = position(column, headings).filter(|index| *index < headings.len()) {
         return Ok(index);
     }

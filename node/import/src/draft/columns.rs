@@ -7,6 +7,7 @@ use std::{
 
 use precinto_tabular::{Cell, DayOrder, DecimalSign, Error, Format, Head, RowKind, Spelling};
 
+use super::strays::StrayRows;
 use crate::{
     Mapping,
     mapping::{eq_folded, label},
@@ -200,12 +201,12 @@ pub(super) fn read(
     input: &mut (impl Read + Seek),
     mapping: &Mapping,
     field: &dyn Fn(&str) -> Option<String>,
-) -> Result<(Head, Vec<Column>), Error> {
+) -> Result<(Head, Vec<Column>, StrayRows), Error> {
     let start = |head: Head| {
         let columns = (0..head.headings.len().min(MAX_COLUMNS))
             .map(|index| Column::new(&head, index))
             .collect();
-        Ok((head, columns))
+        Ok((head, columns, StrayRows::default()))
     };
     let is_known = |heading: &str| mapping.is_known(heading, field);
     precinto_tabular::read(
@@ -213,8 +214,9 @@ pub(super) fn read(
         &mapping.options()?,
         is_known,
         start,
-        |(_, columns): &mut (Head, Vec<Column>), row| {
+        |(_, columns, strays): &mut (Head, Vec<Column>, StrayRows), row| {
             if row.kind == RowKind::Data && row.problem.is_none() {
+                strays.add(&row);
                 for (column, cell) in columns.iter_mut().zip(row.cells) {
                     let is_empty_marker = mapping.empty.iter().any(|it| it == cell.text());
                     column.add(if is_empty_marker { Cell::Empty } else { cell });

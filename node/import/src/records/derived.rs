@@ -66,11 +66,13 @@ pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
 /// reference reveals such a row, but a derived reference and constants would complete it.
 pub(super) fn check_row(binding: &Binding, row: &Row) -> Option<RowError> {
     let imported = binding.fields.iter().filter(|it| it.hashed_columns().is_none());
-    let mut columns = imported.flat_map(|it| it.columns()).peekable();
+    let columns = BTreeSet::from_iter(imported.flat_map(|it| it.columns()));
     let reason = if row.looks_like_total() {
         "the row seems to be a total"
-    } else if columns.peek().is_some() && columns.all(|it| row.cells[*it].is_empty()) {
+    } else if !columns.is_empty() && columns.iter().all(|it| row.cells[**it].is_empty()) {
         "the row has no value in any imported column"
+    } else if columns.len() > 1 && row.is_lone_text() {
+        "the row seems to be a subheading or a note"
     } else {
         return None;
     };

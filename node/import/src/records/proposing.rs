@@ -78,7 +78,10 @@ const NOTES: [(&str, &str); 20] = [
         "lines/0/value/amount",
         "needs lines/0/hs and lines/0/value/currency; if that is a constant, also scale: 0, or 3 for thousands",
     ),
-    ("lines/0/value/currency", "a code such as USD"),
+    (
+        "lines/0/value/currency",
+        r#"such as USD; add when = "lines/0/value/amount" if amounts are missing"#,
+    ),
     (
         "operators/0/scheme",
         r#"a number of the scheme tin begins with its country; prefix = "KR" in the rule of the value adds it"#,
@@ -424,7 +427,7 @@ impl ImportTarget for RecordTarget {
         let mut candidates = self.reference_rules(sources);
         let Some(digest_rule) = candidates.pop().filter(|it| !it.digest.is_empty()) else { return };
         if let Some(existing) = sources.fields.get_mut("reference") {
-            existing.extend_digest(digest_rule.digest);
+            existing.extend_digest(digest_rule.digest, &sources.head.headings);
         } else if key_field_of(self.record_type) == "reference" && candidates.is_empty() {
             sources.set_if_absent("reference", digest_rule);
         }

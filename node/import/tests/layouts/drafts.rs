@@ -477,10 +477,18 @@ fn a_number_in_the_data_never_makes_its_row_the_headings() {
 }
 
 #[test]
-fn a_total_with_a_remark_gets_no_derived_reference() {
-    let rows = ["Goods,2020", "Onions,5", "TOTAL (with islands),5", "Leeks,7"].map(String::from);
+fn totals_and_notes_get_no_derived_reference() {
+    let rows =
+        ["Goods,2019,2020", "Bulbs,,", "Onions,4,5", "TOTAL (with islands),4,5", "Total EU,4,5"]
+            .map(String::from);
     let fields = json!({
-        "reference": {"digest": ["2020"]}, "lines/0/net_mass": {"column": "2020", "scale": 0},
+        "reference": {"digest": ["#1", "#3"]}, "lines/0/description": "Goods",
+        "lines/0/net_mass": {"column": "2020", "scale": 0},
     });
-    assert_eq!(import_by_country(&rows, fields), (2, vec![3]));
+    let mapping = serde_json::from_value(json!({"fields": fields})).unwrap();
+    let draft = Draft::new(Cursor::new(rows.join("\n")), RESULTS, &mapping).unwrap();
+    let lines = Vec::from_iter(draft.stray_rows.iter().map(|it| it.rsplit(": ").next().unwrap()));
+    assert_eq!(lines, ["4, 5", "2"]);
+    assert_eq!(json!(draft.mapping.fields["reference"]), fields["reference"], "by position");
+    assert_eq!(import_by_country(&rows, fields), (2, vec![2, 4]));
 }

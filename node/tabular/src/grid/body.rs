@@ -36,6 +36,20 @@ fn is_sum(cell: &Cell) -> bool {
 }
 
 impl Row {
+    /// Whether a cell begins with a word such as `Total`. The name of a firm can do so too.
+    pub fn mentions_total(&self) -> bool {
+        let mut first_words =
+            self.cells.iter().filter_map(|it| it.text().split_whitespace().next());
+        first_words.any(|it| TOTAL_LABELS.contains(&fold(it).as_str()))
+    }
+
+    /// Whether the row has a single text and several empty cells, as a subheading or a note has.
+    pub fn is_lone_text(&self) -> bool {
+        let mut values = self.cells.iter().filter(|it| !it.is_empty());
+        let is_text = values.next().is_some_and(|it| it.text().contains(char::is_alphabetic));
+        is_text && values.next().is_none() && self.cells.len() > 2
+    }
+
     /// Whether the row has a label such as `Total` or `Total (kg)`, followed only by sums. Such a row is a note
     /// only if it is below the table, and mostly empty.
     pub fn looks_like_total(&self) -> bool {
