@@ -492,3 +492,13 @@ fn totals_and_notes_get_no_derived_reference() {
     assert_eq!(json!(draft.mapping.fields["reference"]), fields["reference"], "by position");
     assert_eq!(import_by_country(&rows, fields), (2, vec![2, 4]));
 }
+
+#[test]
+fn a_draft_names_a_subtotal_that_has_no_such_label() {
+    let rows = "Goods,2019,2020\nOnions,4,5\nLeeks,4,1.5\nGarlic,1,2\nBulbs,9,8.5\nPeas,9,8.5";
+    let draft = Draft::new(Cursor::new(rows), RESULTS, &Mapping::default()).unwrap();
+    assert_eq!(
+        draft.stray_rows,
+        ["check these lines, and remove those that are totals from the file: 5"]
+    );
+}
