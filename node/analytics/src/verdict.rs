@@ -116,7 +116,7 @@ pub struct Judgement {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub selections: Option<Selections>,
     /// The warnings `not-better-than-random`, `worse-than-card`, `scores-not-recorded`,
-    /// `random-among-the-rest` and `unchecked-draw`, where they apply.
+    /// `random-among-the-rest`, `unchecked-draw` and `unconfirmed-draw`, where they apply.
     pub warnings: Vec<Warning>,
 }
 
@@ -243,6 +243,7 @@ impl Judgement {
         if rests_on_random && draws.unconfirmed.days.values().any(|it| days.contains(it)) {
             judgement.summary += " Nothing confirms that the draw came first, so this holds only \
                                   for the declarations that the draw covered.";
+            judgement.warnings.extend(draws.unconfirmed.warning());
         }
         // Count only the recent controls, so that the warning ends after the draw is corrected.
         let recent = cases.iter().filter(|(case, _)| age_days(case, cases) < IN_USE_DAYS);

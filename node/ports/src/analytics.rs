@@ -230,9 +230,9 @@ pub struct ModelHealth {
     /// data.
     pub new_members: Vec<String>,
     /// Warnings: `not-better-than-random`, `worse-than-card`, `scores-not-recorded`,
-    /// `not-evaluated`, `random-among-the-rest`, `unchecked-draw`, `uncovered-data`,
-    /// `expired-data`, `new-members`, `thin-window`, `vanished-fields`, `outdated-stand-in`. The
-    /// last one replaces the card's `not-better-than-random`.
+    /// `not-evaluated`, `random-among-the-rest`, `unchecked-draw`, `unconfirmed-draw`,
+    /// `uncovered-data`, `expired-data`, `new-members`, `thin-window`, `vanished-fields`,
+    /// `outdated-stand-in`. The last one replaces the card's `not-better-than-random`.
     pub warnings: Vec<ModelWarning>,
     /// Whether the model still works.
     #[schema(required = false)]

@@ -141,6 +141,7 @@ fn a_complete_draw_counts_although_rules_take_many_of_the_models_high_scores() {
         assert!(comparison.difference.unwrap().auc.low.0 > 0.0, "{named}");
         let summary = &alone.models[0].judgement.summary;
         assert_eq!(summary.contains("only for the declarations that the draw covered"), !named);
+        assert_eq!(codes(alone.models[0].judgement.warnings.clone()), draw_warnings(&alone));
         assert_eq!(draw_warnings(&alone), Vec::from_iter((!named).then_some("unconfirmed-draw")));
     }
 }

@@ -251,7 +251,9 @@ fn an_outdated_stand_in_decides_nothing_against_a_retrained_model() {
     let stand_in =
         administration.review(&[&new], Some(Date(administration.today.0 - 100))).models.remove(0);
     assert!(stand_in.judgement.recent.metrics.unwrap().auc.value.0 < 0.5);
-    assert!(stand_in.holdout && stand_in.judgement.warnings.is_empty());
+    assert!(stand_in.holdout);
+    // This review lacks the selecting model, whose scores would confirm the draw.
+    assert_eq!(codes(stand_in.judgement.warnings), ["unconfirmed-draw"]);
 
     administration.work(&old, 45);
     let review = administration.compare([&new, &old]);
