@@ -46,7 +46,7 @@ impl StrayRows {
 
     /// Returns a sentence for each kind of row that the table has.
     pub(super) fn describe(&self) -> Vec<String> {
-        let totals = "check these lines, and remove those that are totals from the file";
+        let totals = "these lines may be totals; remove each total from the file";
         let lone_texts = "these lines seem to be subheadings or notes, which you must remove or leave out with --skip-bad";
         let notices =
             [self.totals.notice("notes", totals), self.lone_texts.notice("notes", lone_texts)];

@@ -497,8 +497,5 @@ fn totals_and_notes_get_no_derived_reference() {
 fn a_draft_names_a_subtotal_that_has_no_such_label() {
     let rows = "Goods,2019,2020\nOnions,4,5\nLeeks,4,1.5\nGarlic,1,2\nBulbs,9,8.5\nPeas,9,8.5";
     let draft = Draft::new(Cursor::new(rows), RESULTS, &Mapping::default()).unwrap();
-    assert_eq!(
-        draft.stray_rows,
-        ["check these lines, and remove those that are totals from the file: 5"]
-    );
+    assert_eq!(draft.stray_rows, ["these lines may be totals; remove each total from the file: 5"]);
 }
