@@ -39,7 +39,10 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         }
         Kind::Format { format } if format.starts_with("date") && is_before_1970(value) => (
             Fault::WrongForm,
-            "the year must be 1970 or later, and that of the recorded event 1990 or later".into(),
+            format!(
+                "{}: the year must be 1970 or later, and that of the recorded event 1990 or later",
+                format_for_hint(value)
+            ),
         ),
         Kind::Pattern { pattern } if pattern.contains("{1,9}") && has_ten_decimals(value) => (
             Fault::WrongForm,
