@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::{
     ControlResult, Input, Model, Part, TrainingSet,
-    card::{Calibration, Warning},
+    card::{Calibration, Evaluation, Warning},
     draws::{Control, RuleEvidence, Unconfirmed, may_be_by_model},
     evaluation::{Case, LeftOut, Test},
     label::{Check, Selection},
@@ -14,9 +14,6 @@ use crate::{
     threat::OVERALL,
     training::{FEW_RANDOM_FINDINGS, SampledCase},
 };
-
-/// The code of the warning that the mean score of a card's test does not describe the model.
-pub const UNCALIBRATED_HOLDOUT: &str = "uncalibrated-holdout";
 
 /// Calibration may fall back on the newest half, and then the newest quarter, of the controls.
 const PERIOD_DIVISORS: [usize; 3] = [1, 2, 4];
@@ -91,6 +88,13 @@ fn fit_shift(cases: &[CalibrationCase]) -> Option<(f64, Calibration)> {
     Some((low, Calibration { controls, findings }))
 }
 
+impl Evaluation {
+    /// Notes that the card's model is calibrated, but the tested holdout model is not.
+    pub(crate) fn mark_uncalibrated(&mut self) {
+        self.random.iter_mut().for_each(|it| it.uncalibrated = true);
+    }
+}
+
 impl TrainingSet {
     /// Calibrates the model on the member's random examinations of goods: shifts the log-odds until
     /// the mean score of these examinations equals their hit rate. Does nothing and returns `None`
@@ -131,12 +135,10 @@ impl TrainingSet {
         (cases, last.map_or(0, |it| it + 1))
     }
 
-    /// Returns the calibration and the warnings for a card. `calibration` is that of the model, and
-    /// `is_holdout_raw` says that the card's test uses a holdout model without a calibration.
+    /// Returns the model's `calibration` as its card may state it, and the warnings about the draw.
     pub(crate) fn calibration_on_card(
         &self,
         calibration: Option<Calibration>,
-        is_holdout_raw: bool,
         LeftOut { mut warnings, unconfirmed, spoils_calibration }: LeftOut,
     ) -> (Option<Calibration>, Vec<Warning>) {
         let calibration = calibration.filter(|_| !spoils_calibration);
@@ -146,12 +148,6 @@ impl TrainingSet {
         });
         let in_training = &self.unfair_draws().unconfirmed;
         warnings.extend(if rests_on_unconfirmed { in_training } else { &unconfirmed }.warning());
-        if calibration.is_some() && is_holdout_raw {
-            let message = "The model is calibrated, but the holdout model of its test is not, because \
-                too few usable random controls precede the test. The test's mean score therefore \
-                says nothing about the model's scores. The other figures do not depend on it.";
-            warnings.push(Warning::new(UNCALIBRATED_HOLDOUT, message));
-        }
         (calibration, warnings)
     }
 

@@ -238,6 +238,10 @@ pub struct RandomControls {
     pub left_out: u64,
     /// Mean of the scores; 0 without cases.
     pub mean_score: Figure,
+    /// Whether the tested holdout model lacks the calibration that the card's model has, so that
+    /// `mean_score` does not describe the card's model.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub uncalibrated: bool,
     /// The metrics; `None` if there are too few findings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub metrics: Option<Metrics>,
@@ -407,7 +411,7 @@ impl Card {
         let mut card = Card { thresholds: None, ..self.clone() };
         if let Some(evaluation) = &mut card.evaluation {
             evaluation.model_selected = 0;
-            evaluation.random.iter_mut().for_each(|it| it.left_out = 0);
+            evaluation.random.iter_mut().for_each(|it| (it.left_out, it.uncalibrated) = (0, false));
         }
         card.window.is_none().then_some(card)
     }

@@ -459,6 +459,7 @@ fn random_controls(cases: &[Case<'_>], scores: &[f64]) -> RandomControls {
         mean_score: Figure(
             random.iter().fold(0.0, |sum, (score, _)| sum + *score) / random.len().max(1) as f64,
         ),
+        uncalibrated: false,
         metrics: ranking.and_then(|it| estimate_metrics(&it, None)),
     }
 }

@@ -85,7 +85,6 @@ mod window;
 mod xgboost;
 
 pub use assignment::Assignment;
-pub use calibration::UNCALIBRATED_HOLDOUT;
 pub use candidate::{Candidate, External, ModelDescription};
 pub use consignment::Consignment;
 pub use draws::{

@@ -111,11 +111,13 @@ impl TrainingSet {
         }
         let (evaluations, thresholds, left_out) =
             self.evaluate_holdout(&mut model, holdout, parameters, truth)?;
-        let (calibration, about_draws) =
-            self.calibration_on_card(calibration, is_holdout_raw, left_out);
+        let (calibration, about_draws) = self.calibration_on_card(calibration, left_out);
         warnings.extend(about_draws);
         on_step();
-        let (evaluation, mut by_threat) = evaluations.unzip();
+        let (mut evaluation, mut by_threat) = evaluations.unzip();
+        if calibration.is_some() && is_holdout_raw {
+            evaluation.iter_mut().for_each(Evaluation::mark_uncalibrated);
+        }
         warnings.extend(
             evaluation.is_none().then(|| Warning::new("no-evaluation", NOT_EVALUATED_WARNING)),
         );
@@ -163,10 +165,12 @@ impl TrainingSet {
         };
         let (evaluations, thresholds, left_out) =
             self.evaluate_holdout(&mut model, holdout, parameters, None)?;
-        let evaluation = evaluations.map(|(evaluation, _)| evaluation);
+        let mut evaluation = evaluations.map(|(evaluation, _)| evaluation);
         let file = if is_current { xgboost::amend(file, &model)? } else { file.to_vec() };
-        let (calibration, warnings) =
-            self.calibration_on_card(calibration, is_holdout_raw, left_out);
+        let (calibration, warnings) = self.calibration_on_card(calibration, left_out);
+        if calibration.is_some() && is_holdout_raw {
+            evaluation.iter_mut().for_each(Evaluation::mark_uncalibrated);
+        }
         Ok(TrainingOutput {
             file,
             calibration,

@@ -56,7 +56,7 @@ function RandomControls({
   const { budget } = useBudget();
   const { cases = 0, findings = 0, mean_score, metrics } = random ?? {};
   const budgetMetrics = atBudget(metrics, budget);
-  const hasMeanScore = cases > 0 && warnings.every((it) => it.code !== "uncalibrated-holdout");
+  const hasMeanScore = cases > 0 && !random?.uncalibrated;
   return (
     <Section title={t("onRandom")}>
       <Stack>

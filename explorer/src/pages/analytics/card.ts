@@ -47,7 +47,7 @@ export interface Evaluation {
   gain?: Metrics;
   segments: { kind: string; origin?: string; cases: number; findings: number; selected: number; auc?: string }[];
   /** The results on the member's random controls in the test period. `metrics` is absent if there were too few. */
-  random?: { cases: number; findings: number; mean_score?: string; metrics?: Metrics };
+  random?: { cases: number; findings: number; mean_score?: string; uncalibrated?: boolean; metrics?: Metrics };
   money?: Money;
 }
 

@@ -19,7 +19,7 @@ pub const UNCHECKED_SELECTIONS: &str = "unchecked-selections";
 /// The code of the warning that random controls count, although nothing confirms their draw.
 pub const UNCONFIRMED_DRAW: &str = "unconfirmed-draw";
 
-/// What a member does so that its results confirm the draw.
+/// The advice with which a member's results confirm the draw.
 const ADD_WITNESSES: &str = "Draw before all rules. If a rule would also have selected a drawn \
     declaration, name that rule in selection.rule, as in the rule's own selections.";
 

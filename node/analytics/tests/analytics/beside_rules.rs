@@ -11,7 +11,8 @@ use crate::{
 
 /// Simulates 120 days in which rules find 40 % of the fraud, to which `old/1` is blind. The model
 /// has an AUC of 0.9 on the other fraud, and so 0.74 on all declarations. From `model_from` on, it
-/// selects with the reason `model_reason`. A drawn result has its rule if `names_rule`. Returns the test of `old/1`.
+/// selects with the reason `model_reason`. A drawn result has its rule if `names_rule`. Returns the
+/// test of `old/1`.
 fn test_beside_rules(
     is_draw_first: fn(u32) -> bool,
     (model_from, model_reason): (u32, &str),

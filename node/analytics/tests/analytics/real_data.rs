@@ -381,10 +381,13 @@ fn a_first_card_says_whether_its_draw_is_confirmed() {
 #[test]
 fn the_controls_of_a_test_never_calibrate_its_holdout_model() {
     let mut controls = year(1_200, risky_cigarettes);
-    assert!(!Border::of(&controls).warns("uncalibrated-holdout"));
+    let is_uncalibrated = |border: &Border| {
+        border.trained.evaluation.as_ref().unwrap().random.as_ref().unwrap().uncalibrated
+    };
+    assert!(!is_uncalibrated(&Border::of(&controls)));
     controls[..900].iter_mut().for_each(|it| it["selection"] = json!({"reason": "officer"}));
     let border = Border::of(&controls);
-    assert!(border.warns("uncalibrated-holdout"));
+    assert!(is_uncalibrated(&border));
     assert_eq!(border.trained.calibration.unwrap().controls, 300);
 }
 

@@ -50,8 +50,8 @@ impl Row {
         is_text && values.next().is_none() && self.cells.len() > 2
     }
 
-    /// Whether the row has a label such as `Total` or `Total (kg)`, followed only by sums. Such a row is a note
-    /// only if it is below the table, and mostly empty.
+    /// Whether the row has a label such as `Total` or `Total (kg)`, followed only by sums. Such a
+    /// row is a note only if it is below the table, and mostly empty.
     pub fn looks_like_total(&self) -> bool {
         let mut values = self.cells.iter().filter(|it| !it.is_empty());
         let label = values.next().and_then(|it| it.text().split('(').next());

@@ -1,7 +1,7 @@
 //! Formats a model card as text and tables, for the terminal and for the HTML report.
 
 use precinto_analytics::{
-    UNCALIBRATED_HOLDOUT, UNCHECKED_DRAW, UNCONFIRMED_DRAW,
+    UNCHECKED_DRAW, UNCONFIRMED_DRAW,
     card::{
         Calibration, Card, Data, Estimate, Evaluation, Method, RandomControls, Recovered,
         ThreatCard, Threshold, Thresholds, Warning,
@@ -198,7 +198,7 @@ pub(super) fn random_control_summary(
     evaluation: &Evaluation,
     warnings: &[Warning],
 ) -> Option<String> {
-    let RandomControls { cases, findings, left_out, mean_score, metrics } =
+    let RandomControls { cases, findings, left_out, mean_score, uncalibrated, metrics } =
         evaluation.random.as_ref()?;
     let test_description = format!(
         "{cases} own random controls from {} on, {findings} of them irregular",
@@ -222,7 +222,7 @@ pub(super) fn random_control_summary(
                 ),
                 false => "At the border".into(),
             };
-            let mean = match warns(warnings, UNCALIBRATED_HOLDOUT) {
+            let mean = match uncalibrated {
                 true => "The hit rate is".into(),
                 false => format!("The mean score is {:.3}, and the hit rate", mean_score.0),
             };
