@@ -184,7 +184,7 @@ impl TrainingSet {
         UnfairDraws { input_indices, shortfalls, evidence, unconfirmed, unconfirmed_inputs }
     }
 
-    /// Reads the evidence from all of the member's cases, so that it equals that of a later test.
+    /// Reads the evidence from all of the member's cases, because a sample favours some of them.
     fn rule_evidence(&self) -> RuleEvidence {
         let own = self.cases().filter(|(input, _)| input.record.owner == self.member);
         let summary =

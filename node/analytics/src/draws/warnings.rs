@@ -45,8 +45,8 @@ impl Unconfirmed {
         let mut message = format!(
             "From {first} to {last}, nothing confirms that the random draw came before the \
              selections of {}. The figures on these random controls hold for the declarations that \
-             the draw covered. If it came second, all declarations have a higher hit rate, and \
-             models may rank otherwise on them.",
+             the draw covered. If the draw came second, the hit rate of all declarations is higher, \
+             and another model may be the better one.",
             join_selectors(&self.selectors)
         );
         if self.selectors.contains(&None) {

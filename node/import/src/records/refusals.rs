@@ -12,7 +12,7 @@ use crate::{
     draft::columns::Column, placeholder::is_placeholder, problem::shortened, steps::Class,
 };
 
-/// The errors of a text that is no date. The draft asks about the others, such as a missing zone.
+/// The errors of a text that is not a date. The draft asks about others, such as a missing zone.
 const DATE_ERRORS: [&str; 2] = ["bad-date", "bad-time"];
 
 /// The code of an error, and its text for one value.
@@ -56,7 +56,7 @@ fn cause(kind: &Kind, cell: &Cell, spelling: &Spelling, chapters: &CodeList) -> 
                 is_early.then(|| ("out-of-range", format!("is before {}", Month::FIRST)))
             }
             Err(error) => {
-                DATE_ERRORS.contains(&error.code).then(|| ("bad-date", "is no date".into()))
+                DATE_ERRORS.contains(&error.code).then(|| ("bad-date", "is not a date".into()))
             }
         },
         Kind::Decimal(_) => match kind.read(cell, spelling) {
@@ -73,8 +73,7 @@ fn cause(kind: &Kind, cell: &Cell, spelling: &Spelling, chapters: &CodeList) -> 
             // An odd number of digits has lost a zero, which the mapping can restore.
             let chapter = code.as_str().filter(|it| it.len().is_multiple_of(2))?.get(..2)?;
             let is_known = chapters.codes.iter().any(|it| it.code == chapter);
-            (!is_known)
-                .then(|| ("unknown-code", "is in no chapter of the Harmonized System".into()))
+            (!is_known).then(|| ("unknown-code", "is not in the Harmonized System".into()))
         }
         _ => None,
     }

@@ -441,8 +441,8 @@ fn a_draft_announces_the_values_that_an_import_would_refuse() {
     assert_eq!(
         Vec::from_iter(draft.columns.iter().map(|it| it.refusals.join("; "))),
         [
-            r#""1989-12-01" is before 1990-01; "March or April" is no date"#,
-            r#""9801.00.10" is in no chapter of the Harmonized System"#,
+            r#""1989-12-01" is before 1990-01; "March or April" is not a date"#,
+            r#""9801.00.10" is not in the Harmonized System"#,
             r#""0.3306933934" has more than 9 decimals, so it may need round = 9"#,
             r#""-2.5" is negative"#,
             "",
