@@ -5,7 +5,6 @@ from __future__ import annotations
 import fcntl
 import json
 import os
-import signal
 import subprocess
 import sys
 import time
@@ -214,12 +213,9 @@ def test_a_backlog_is_filed_in_the_order_of_arrival(network: Network, tmp_path: 
 
 def test_files_wait_in_their_order_until_they_are_committed(network: Network, tmp_path: Path) -> None:
     inbox = inbox_of(network, tmp_path)
-    others = [network.processes[it] for it in (2, 3)]
     drop(tmp_path, "seizure.jsonl", {"reference": "SZ-1"})
     drop(tmp_path, "later.jsonl", {"reference": "SZ-2"})
-    for it in others:
-        it.send_signal(signal.SIGSTOP)
-    try:
+    with network.frozen(2, 3):
         # `precinto` retries a pending filing for two minutes, so a script simulates that case below.
         with network.client(1) as client, warnings.catch_warnings(action="ignore"):
             eventually("the outage", lambda: client.status().cut_off)
@@ -229,12 +225,6 @@ def test_files_wait_in_their_order_until_they_are_committed(network: Network, tm
         table.write_bytes(TABLE.replace(b"TABLE-1", b"SZ-3"))
         with pytest.raises(directory_drop.PostponedError):
             inbox.call(table)
-    finally:
-        for it in others:
-            it.send_signal(signal.SIGCONT)
-    # The node can commit a moment before it ends the outage.
-    with network.client(1) as client, warnings.catch_warnings(action="ignore"):
-        eventually("the end of the outage", lambda: not client.status().cut_off)
     eventually("the filing", inbox.process_files)
     assert names(tmp_path / "filed") == ["later.jsonl", "seizure.jsonl"]
     assert len(on_record(network, "SZ-1") + on_record(network, "SZ-2")) == 2

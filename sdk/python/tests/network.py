@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import itertools
 import os
+import signal
 import subprocess
 import time
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TypeVar
 
+import httpx
 import pytest
 
 from precinto import Client, PrecintoError, Signer, read_secret
@@ -20,6 +23,7 @@ TARGET = Path(os.environ.get("CARGO_TARGET_DIR", Path.home() / ".cache/precinto/
 PROGRAM = TARGET / "debug" / "precinto"
 CONTRACTS = TARGET / "contracts"
 READY_SECONDS = 180.0
+LONG_ELECTION_SECONDS = 3.0
 
 # Compiling the contracts takes many seconds, so the nodes and audits of all tests share the result.
 SHARED_MODULES = Path(os.environ.setdefault("PRECINTO_TEST_MODULES", str(TARGET / "test-modules")))
@@ -79,7 +83,7 @@ class Network:
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
     def start(self, *nodes: int) -> None:
-        """Starts nodes, all if none is named, and waits until they are ready."""
+        """Starts nodes, all if none is named, and waits until the network has settled."""
         nodes = nodes or tuple(NODES.values())
         for node in nodes:
             place = self.directory / "nodes" / str(node)
@@ -88,6 +92,7 @@ class Network:
                 self.processes[node] = subprocess.Popen(command, stdout=log, stderr=log)
         for node in nodes:
             self.ready(node)
+        self.settle()
 
     def ready(self, node: int) -> None:
         """Waits until a node is ready."""
@@ -102,16 +107,54 @@ class Network:
 
             eventually(f"node {node} is ready", is_ready, READY_SECONDS)
 
+    def settle(self) -> None:
+        """Waits until every running node follows a running leader, and none is cut off.
+
+        On a busy machine, an election can last long enough to count as an outage. The client then
+        warns, which fails a test, so this method reads the status without the client.
+        """
+
+        def is_connected(node: int) -> bool:
+            assert self.processes[node].poll() is None, self.log(node)
+            headers = {"authorization": f"Bearer {self.token_file(node).read_text().strip()}"}
+            response = http.get(f"{self.url(node)}/v1/status", headers=headers).raise_for_status()
+            has_leader = response.json().get("leader") in self.processes
+            return has_leader and "precinto-cut-off" not in response.headers
+
+        def is_settled() -> bool:
+            return all(map(is_connected, self.processes))
+
+        started_at = time.monotonic()
+        with httpx.Client(timeout=60, trust_env=False) as http:
+            eventually("a leader that every node follows", is_settled)
+            # After a long election, the outage can begin just after a node learns of its leader.
+            if time.monotonic() - started_at > LONG_ELECTION_SECONDS:
+                time.sleep(1)
+                eventually("the end of the outage", is_settled)
+
     def log(self, node: int) -> str:
         """The end of a node's log."""
         return (self.directory / "nodes" / str(node) / "node.log").read_text()[-4000:]
 
     def kill(self, *nodes: int) -> None:
-        """Kills nodes (SIGKILL)."""
+        """Kills nodes (SIGKILL), and waits for the rest to settle. Most voters must remain."""
         for node in nodes:
             process = self.processes.pop(node)
             process.kill()
             process.wait()
+        self.settle()
+
+    @contextmanager
+    def frozen(self, *nodes: int) -> Iterator[None]:
+        """Suspends nodes (SIGSTOP). Afterwards, resumes them and waits until the network has settled."""
+        for node in nodes:
+            self.processes[node].send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for node in nodes:
+                self.processes[node].send_signal(signal.SIGCONT)
+            self.settle()
 
     def close(self) -> None:
         """Kills every node."""

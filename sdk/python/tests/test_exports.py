@@ -88,7 +88,6 @@ def test_an_export_is_complete_or_says_what_is_missing(
     network.kill(PERU)
     try:
         with network.client(CHILE) as chile:
-            eventually("another node leads", lambda: chile.status().leader in (URUGUAY, BRAZIL))
             supervise(network, "cl-sna", "agreement", "sign", "late")
             results = chile.control_results
             assert (

@@ -5,7 +5,6 @@ from __future__ import annotations
 import csv
 import json
 import shutil
-import signal
 import subprocess
 import sys
 import time
@@ -293,16 +292,9 @@ def plain_client(network: Network, account: str) -> httpx.Client:
 def test_a_change_that_is_repeated_while_pending_gets_the_first_transaction(network: Network) -> None:
     def repeat(http: httpx.Client, path: str, body: object) -> dict[str, Any] | None:
         """Sends four equal requests while no majority can commit. Returns None if the node refuses them."""
-        others = [network.processes[it] for it in (2, 3)]
-        for it in others:
-            it.send_signal(signal.SIGSTOP)
-        with ThreadPoolExecutor(4) as pool:
-            try:
-                sent = [pool.submit(http.post, path, json=body) for _ in range(4)]
-                time.sleep(0.3)  # The requests wait for the commit, and should overlap.
-            finally:
-                for it in others:
-                    it.send_signal(signal.SIGCONT)
+        with ThreadPoolExecutor(4) as pool, network.frozen(2, 3):
+            sent = [pool.submit(http.post, path, json=body) for _ in range(4)]
+            time.sleep(0.3)  # The requests wait for the commit, and should overlap.
         bodies = [it.result().json() for it in sent]
         results = [it.get("results", [it])[0] for it in bodies]
         # On a slow machine, the node notices the outage first.

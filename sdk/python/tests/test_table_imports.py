@@ -104,7 +104,6 @@ def test_proofs_are_never_older_than_their_table(
     # Two of three voters can commit, but a proof needs the signatures of more than two of four members.
     network.kill(3, 4)
     with network.client(1) as client:
-        eventually("one of the two leads", lambda: client.status().leader in (1, 2))
         assert client.control_results.file([{**RICE, "reference": "late"}])[0].outcome is Outcome.FILED
     with monkeypatch.context() as impatient:
         impatient.setattr("precinto.records.provenance.SIGNED_WITHIN", 0.0)
