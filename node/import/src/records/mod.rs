@@ -278,9 +278,9 @@ struct RecordAssembler {
     columns: Arc<[String]>,
     /// The rows of the record that is being assembled.
     group: Option<Group>,
-    /// The first row of each reference. The key is the reference's digest, so that memory use does
-    /// not depend on its length.
-    first_places: BTreeMap<[u8; 16], Place>,
+    /// The first row of each reference, and the length of its spelling there. The key is the
+    /// reference's digest, so that memory use does not depend on its length.
+    first_places: BTreeMap<[u8; 16], (Place, usize)>,
     repeats: Repeats,
     doubts: Doubts,
     tally: Tally,
@@ -382,11 +382,11 @@ impl RecordAssembler {
         };
         let digest =
             *sha256(&[key.as_bytes()]).as_bytes().first_chunk().expect("a hash has 32 bytes");
-        let first = *self.first_places.entry(digest).or_insert(place);
+        let (first, length) = *self.first_places.entry(digest).or_insert((place, reference.len()));
         if first != place {
             self.summary.incomplete.insert(first);
             let reason = format!("is also on line {first}, so neither row is used");
-            let hint = match key == *reference {
+            let hint = match length == reference.len() {
                 true => {
                     "sort the table by this column: only adjacent rows are merged into one record"
                 }

@@ -141,6 +141,14 @@ fn a_mapping_rounds_decimal_halves_upwards() {
 fn two_spellings_of_a_number_are_not_two_references() {
     let read = results("reference,office\n31,A\n32,A\n31.0,A\n32.1,A", "");
     assert_refused(&read.errors, &[4], "is also on line 2");
+    for (table, hint) in [
+        ("31.0,A\n31,A", "write each number in one way"),
+        ("31,A\n31.0,A", "write each number in one way"),
+        ("31.0,A\n32,A\n31.0,A", "sort the table"),
+    ] {
+        let errors = results(&format!("reference,office\n{table}"), "").errors;
+        assert!(format!("{errors:?}").contains(hint), "{errors:?}");
+    }
 }
 
 #[test]

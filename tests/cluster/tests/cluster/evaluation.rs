@@ -147,6 +147,10 @@ async fn an_external_model_is_tested_at_its_registration_and_watched_in_use(netw
     assert!(card["warnings"].to_string().contains("unknown-references"), "{card}");
     assert_eq!(at_peru(network, &register)["card"]["reference"], "own/1");
     at_peru(network, "--account supervisor model approve own/1");
+    let twins = write("twins.csv", "reference,score\n2025-1,0.1\n2025-1.0,0.9\n".into());
+    let refused =
+        run(network, &["--at", "pe-sunat", "model", "evaluate", "own/1", "--scores", &twins]);
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("has two scores"), "{refused:?}");
 
     let is_warned = async |expected: f64| {
         let metrics = network.node(NODE).metrics().await;

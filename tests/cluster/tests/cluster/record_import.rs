@@ -1,5 +1,7 @@
 //! `precinto record import`.
 
+use std::time::Duration;
+
 use precinto_client::types::{BatchMode, RecordFilter};
 use precinto_cluster_tests::Network;
 use serde_json::{Value, json, value::RawValue};
@@ -81,7 +83,7 @@ async fn tables_are_filed_once_and_never_misread() {
 
     assert_eq!(counts(&import(&network, &table, &options[..5]).1), [1, 3, 1, 0]);
     // The node filled in the time of entry, to the second.
-    tokio::time::sleep(std::time::Duration::from_millis(1100)).await;
+    tokio::time::sleep(Duration::from_millis(1100)).await;
     assert_eq!(counts(&import(&network, &table, &options[..5]).1), [1, 3, 0, 1]);
     let [(1, record)] = &filed(&network, "T-1").await[..] else { panic!("not one version") };
     let lines = json!([{"line": 1, "hs": "080390", "net_mass": "24000"}, {"line": 2, "hs": "100630", "net_mass": "310.5"}]);
@@ -187,6 +189,29 @@ async fn a_reference_that_became_a_float_is_no_new_record(network: &Network) {
     let withdrawal = run(network, &[&withdraw[..], &[&id, "--reason", "rights"]].concat());
     assert!(withdrawal.status.success(), "{withdrawal:?}");
     let (_, report) = import(network, &table(["12.0", "13.0"]), &["--skip-bad"]);
-    assert!(report.to_string().contains("12, which was withdrawn"), "{report}");
+    assert_eq!((&report["filed"], &report["refused"]), (&json!(0), &json!(1)), "{report}");
+    assert!(report.to_string().contains("withdrawn"), "{report}");
     assert!(filed(network, "12.0").await.is_empty());
+
+    // Two clerks file both spellings at once, so that neither request sees the other's records.
+    let template = filed(network, "13.0").await.remove(0).1;
+    let client = network.client(1);
+    let file = async |fraction: &str| {
+        let records = Vec::from_iter((100..110).map(|number| {
+            let mut record = template.clone();
+            record["reference"] = json!(format!("{number}{fraction}"));
+            RawValue::from_string(record.to_string()).unwrap()
+        }));
+        let wait = Some(Duration::from_secs(30));
+        let answer =
+            client.file_records("control-result", &records, BatchMode::SkipBad, wait).await;
+        Vec::from_iter(answer.unwrap().results.iter().map(|it| it.outcome == "filed"))
+    };
+    let (plain, float) = tokio::join!(file(""), file(".0"));
+    for (index, number) in (100..110).enumerate() {
+        let has_plain = !filed(network, &number.to_string()).await.is_empty();
+        let has_float = !filed(network, &format!("{number}.0")).await.is_empty();
+        assert_ne!(has_plain, has_float, "{number}");
+        assert_eq!((plain[index], float[index]), (has_plain, has_float), "{number}");
+    }
 }

@@ -126,8 +126,8 @@ impl Checker {
         for row in rows.iter_mut() {
             if let Some(place) = row.place().filter(|it| repeated.contains(it)) {
                 let reason = "the record's reference appears again further down";
-                let hint =
-                    "sort the table by reference: only adjacent rows are merged into one record";
+                let hint = "sort the table by reference, and write each reference in one way: only \
+                            adjacent rows are merged into one record";
                 row.refuse(RowError::for_row(place, reason, hint).coded("repeated-reference"));
             }
         }

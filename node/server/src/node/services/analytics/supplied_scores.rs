@@ -35,7 +35,14 @@ impl SuppliedScores {
         for (reference, score) in scores {
             let located = exchange.locate((&ledger, keys), RecordType::ControlResult, reference)?;
             if let Some(version) = located.version.filter(|it| it.withdrawn.is_none()) {
-                by_record.insert(Fingerprint::new(&exchange.member, version.id), *score);
+                let earlier =
+                    by_record.insert(Fingerprint::new(&exchange.member, version.id), *score);
+                if earlier.is_some_and(|it| it.total_cmp(score).is_ne()) {
+                    let message = format!(
+                        "the control result {reference:?} has two scores: 12 and 12.0 are the same reference"
+                    );
+                    return Err(NodeError::new(codes::INVALID_FIELD, message));
+                }
                 digest_input.extend(version.id.0.into_iter().chain(score.to_le_bytes()));
             } else {
                 unknown.push(reference);

@@ -69,7 +69,7 @@ pub use quota::Quota;
 pub(in crate::node) use quota::Quotas;
 pub(in crate::node) use receiver::fetch_missing;
 pub use references::Duplicates;
-pub(in crate::node) use references::ReferenceMatch;
+pub(in crate::node) use references::{ReferenceMatch, has_spellings, reference_of};
 pub(in crate::node) use removed::MainChannel;
 pub(in crate::node) use state::Subject;
 pub(in crate::node) use status::Status;

@@ -2,6 +2,7 @@
 //! *reference* is the identifier that the member has written in the record's document.
 
 use precinto_exchange::{Entry, IdKeys, MAX_PAGE_RECORDS, Search, Vault};
+use precinto_import::records::without_zero_fractions;
 use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::RecordRef,
@@ -27,14 +28,33 @@ pub(in crate::node) struct ReferenceMatch {
 impl Exchange {
     /// Looks up one of this member's records by its reference. `keys` come from
     /// [`Exchange::id_keys`].
+    ///
+    /// A new record `12.0` gets the id of `12`, so that the ledger accepts only one of them, even
+    /// if two nodes file them at once. The record that is found can thus have another spelling of
+    /// `reference`.
     pub(in crate::node) fn locate(
+        &self,
+        ledger_and_keys: (&LedgerState, &IdKeys),
+        record_type: RecordType,
+        reference: &str,
+    ) -> Result<ReferenceMatch, NodeError> {
+        let plain = has_spellings(record_type).then(|| without_zero_fractions(reference));
+        let plain = plain.as_deref().filter(|it| *it != reference);
+        self.locate_spellings(ledger_and_keys, record_type, reference, plain)
+    }
+
+    /// Looks up the record `reference`, or else the record that has the id of `plain`. Before data
+    /// format 6, a record's id was derived from its own spelling.
+    pub(in crate::node) fn locate_spellings(
         &self,
         (ledger, keys): (&LedgerState, &IdKeys),
         record_type: RecordType,
         reference: &str,
+        plain: Option<&str>,
     ) -> Result<ReferenceMatch, NodeError> {
         let mut ids = keys.derive_ids(record_type, reference);
-        let mut id_if_new = ids[0];
+        let plain_ids = plain.map(|it| keys.derive_ids(record_type, it));
+        let mut id_if_new = plain_ids.as_ref().unwrap_or(&ids)[0];
         let scope = (&self.member, record_type);
         let mut matches = newest_versions(ledger, scope, &ids)?;
         if matches.iter().all(|it| it.withdrawn.is_some()) {
@@ -48,6 +68,9 @@ impl Exchange {
             ids = indexed_ids.into_iter().filter(|it| !ids.contains(it)).collect();
             matches.extend(newest_versions(ledger, scope, &ids)?);
         }
+        if let Some(plain_ids) = plain_ids.filter(|_| matches.is_empty()) {
+            matches = newest_versions(ledger, scope, &plain_ids)?;
+        }
         matches.sort_by_key(|it| it.withdrawn.is_some());
         let duplicate = matches.get(1).filter(|it| it.withdrawn.is_none()).map(|it| it.id);
         let version = matches.into_iter().next();
@@ -58,6 +81,12 @@ impl Exchange {
             duplicate,
         })
     }
+}
+
+/// Whether `12` and `12.0` are two spellings of one reference. No table supplies the names of
+/// models, so `net2` and `net2.0` are two models.
+pub(in crate::node) fn has_spellings(record_type: RecordType) -> bool {
+    record_type != RecordType::Model
 }
 
 /// Finds references that exist twice, in the vault and the ledger of a stopped node.
@@ -147,6 +176,7 @@ fn find_ids_in_index(
     }
 }
 
-fn reference_of(entry: &Entry) -> Option<String> {
+/// Returns the reference in a stored document.
+pub(in crate::node) fn reference_of(entry: &Entry) -> Option<String> {
     Record::from_stored(entry.schema, &entry.text)?.reference().map(Into::into)
 }

@@ -4,7 +4,7 @@
 mod named_models;
 
 use precinto_exchange::IdKeys;
-use precinto_import::records::other_spellings;
+use precinto_import::records::{other_spellings, without_zero_fractions};
 use precinto_ports::{
     CheckResult, Comparison, FilingError, NodeError, RecordVerdict, Submission, codes,
 };
@@ -16,7 +16,10 @@ use self::named_models::NamedModels;
 use super::Inner;
 use crate::node::{
     health::clock::wall_clock_ms,
-    services::{exchange::ReferenceMatch, ledger_state::LedgerState},
+    services::{
+        exchange::{ReferenceMatch, has_spellings, reference_of},
+        ledger_state::LedgerState,
+    },
 };
 
 /// Maximum number of earlier versions with which a document is compared. To correct a record with
@@ -103,11 +106,10 @@ impl Inner {
             .expect("the schema of every notarized record type requires a reference");
         let record_type = record.schema().record_type;
         match self.exchange.locate(ledger_and_keys, record_type, reference)? {
-            ReferenceMatch { record, version: None, duplicate: None } => {
-                self.check_other_spelling(ledger_and_keys, record_type, reference)?;
-                Ok((record, None))
+            ReferenceMatch { record, version, duplicate: None } => {
+                self.check_spelling(ledger_and_keys, (record_type, reference), version.as_ref())?;
+                Ok((record, version))
             }
-            ReferenceMatch { record, version, duplicate: None } => Ok((record, version)),
             ReferenceMatch { record, duplicate: Some(other), .. } => {
                 let message =
                     format!("the records {} and {other} both have this reference", record.id);
@@ -116,36 +118,33 @@ impl Inner {
         }
     }
 
-    /// Refuses a new reference such as `12.0` if the record `12` exists, and the reverse. A tool
-    /// that reads references as numbers adds or removes that ending, and every record of its table
-    /// would be filed a second time.
-    fn check_other_spelling(
+    /// Refuses a reference such as `12.0` if the record `12` exists, and the reverse. A tool that
+    /// reads references as numbers adds or removes that ending, and every record of its table would
+    /// be filed a second time. `current` is the version that the reference has led to.
+    fn check_spelling(
         &self,
         ledger_and_keys: (&LedgerState, &IdKeys),
-        record_type: RecordType,
-        reference: &str,
+        (record_type, reference): (RecordType, &str),
+        current: Option<&Version<Facts>>,
     ) -> Result<(), FilingError> {
-        // No table supplies the names of models, so `net2` and `net2.0` are two models.
-        if record_type == RecordType::Model {
+        if !has_spellings(record_type) {
             return Ok(());
         }
-        for other in other_spellings(reference) {
-            let found = self.exchange.locate(ledger_and_keys, record_type, &other)?;
-            let Some(version) = found.version else { continue };
-            let consequence = match version.withdrawn {
-                Some(_) => "was withdrawn, and a withdrawal is final".into(),
-                None => format!(
-                    "is on record: write the reference as the text {other}, and save the table's \
-                     references as text"
-                ),
+        if let Some(current) = current {
+            // Without the stored document, the comparison decides whether the client must wait.
+            let stored = self.exchange.readable_entry(&current.commitment)?;
+            let is_other_spelling = |it: &String| {
+                it != reference && without_zero_fractions(it) == without_zero_fractions(reference)
             };
-            let hint = format!("is the same number as the reference {other}, which {consequence}");
-            let pointer = "/reference".into();
-            return Err(FilingError::Invalid(vec![Problem {
-                pointer,
-                code: Fault::Contradiction,
-                hint,
-            }]));
+            let other = stored.as_ref().and_then(reference_of).filter(is_other_spelling);
+            return other.map_or(Ok(()), |it| Err(other_spelling_error(&it, current)));
+        }
+        for other in other_spellings(reference) {
+            let found =
+                self.exchange.locate_spellings(ledger_and_keys, record_type, &other, None)?;
+            if let Some(version) = found.version {
+                return Err(other_spelling_error(&other, &version));
+            }
         }
         Ok(())
     }
@@ -262,6 +261,20 @@ impl Inner {
             .readable_entry(commitment)?
             .and_then(|it| serde_json::from_str(&it.text).ok()))
     }
+}
+
+/// Returns the error for a reference that is on record, in `version`, with the spelling `other`.
+fn other_spelling_error(other: &str, version: &Version<Facts>) -> FilingError {
+    let consequence = match version.withdrawn {
+        Some(_) => "was withdrawn, and a withdrawal is final".into(),
+        None => format!(
+            "is on record: write the reference as the text {other}, and save the table's \
+             references as text"
+        ),
+    };
+    let hint = format!("is the same number as the reference {other}, which {consequence}");
+    let problem = Problem { pointer: "/reference".into(), code: Fault::Contradiction, hint };
+    FilingError::Invalid(vec![problem])
 }
 
 fn is_small(change: &Change) -> bool {
