@@ -201,7 +201,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await page.getByRole("link", { name: "Analytics" }).click();
     await see(page, `The active model is ${name}.`);
     await see(page.getByRole("row", { name }), "Too few cases");
-    await see(page.getByRole("row", { name }), "selected by a model");
+    await see(page.getByRole("row", { name }), "possibly biased");
   });
 
   await step("the active model is tested on a chosen period", async () => {
