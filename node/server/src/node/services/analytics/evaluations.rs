@@ -40,6 +40,10 @@ const MAX_VERDICT_AGE: Duration = Duration::from_secs(24 * 3600);
 const PAUSE_FACTOR: u32 = 10;
 const MIN_PAUSE: Duration = Duration::from_secs(5);
 
+/// A few results can change a verdict, so a verdict that is still current is also renewed after any
+/// change. Unless a client waits, the pause is this multiple of the evaluation's duration.
+const RENEWAL_PAUSE_FACTOR: u32 = 100;
+
 /// A failed evaluation is not retried for at least this long. A successful evaluation stays valid
 /// this long for the client that requested it, even if more control results have arrived.
 const OUTCOME_GRACE_PERIOD: Duration = Duration::from_secs(30);
@@ -110,6 +114,8 @@ pub(super) struct LatestOutcome {
     pub(super) outcome: Option<Outcome>,
     /// Whether the outcome is recent enough for the requested [`Freshness`].
     pub(super) is_current: bool,
+    /// Whether the outcome is current, but is due to be replaced.
+    is_being_renewed: bool,
 }
 
 struct Evaluation {
@@ -158,6 +164,17 @@ impl Evaluation {
             && current_version.id == rates_version.id
             && Arc::ptr_eq(&current_version.references, &rates_version.references)
             && (changes == 0 || is_tolerated)
+    }
+
+    /// Whether a verdict lacks some changes, and its pause has passed.
+    fn needs_renewal(&self, freshness: Freshness, current_version: &RatesVersion) -> bool {
+        let pause_factor = match freshness {
+            Freshness::Metrics => return false,
+            Freshness::Verdict => PAUSE_FACTOR,
+            Freshness::Background => RENEWAL_PAUSE_FACTOR,
+        };
+        self.rates_version.as_ref().is_some_and(|it| it.changes < current_version.changes)
+            && self.finished_at.elapsed() >= self.duration * pause_factor
     }
 }
 
@@ -231,7 +248,14 @@ impl Evaluations {
         let is_due = freshness != Freshness::Background
             || !entry.last_evaluation.as_ref().is_some_and(is_too_recent_to_repeat);
         let outcome = entry.last_evaluation.as_ref().map(|it| it.outcome.clone());
-        if !is_current && is_due && entry.pending_job.is_none() && queued_count < MAX_WAITING {
+        let needs_renewal = is_current
+            && entry
+                .last_evaluation
+                .as_ref()
+                .is_some_and(|it| it.needs_renewal(freshness, current_version));
+        let has_room = entry.pending_job.is_none() && queued_count < MAX_WAITING;
+        let is_being_renewed = needs_renewal && (has_room || entry.pending_job.is_some());
+        if (!is_current || needs_renewal) && is_due && has_room {
             entry.pending_job = Some(job.clone());
             entry.queued_at = Instant::now();
             // Move the entry to the back of the queue.
@@ -239,10 +263,11 @@ impl Evaluations {
             entries.extend(entry);
             self.queued.notify_one();
         }
-        LatestOutcome { outcome, is_current }
+        LatestOutcome { outcome, is_current, is_being_renewed }
     }
 
-    /// Like [`Self::latest_or_enqueue`], but waits for a current outcome for at most `max_wait`.
+    /// Like [`Self::latest_or_enqueue`], but waits at most `max_wait` for a current outcome, and
+    /// for its renewal.
     pub(super) async fn wait_for_current(
         &self,
         job: &EvaluationJob,
@@ -252,7 +277,9 @@ impl Evaluations {
         let mut finished = self.finished.subscribe();
         let mut latest = self.latest_or_enqueue(job, freshness, current_version);
         let wait = async {
-            while !latest.is_current && finished.changed().await.is_ok() {
+            while (!latest.is_current || latest.is_being_renewed)
+                && finished.changed().await.is_ok()
+            {
                 latest = self.latest_or_enqueue(job, freshness, current_version);
             }
         };
@@ -305,5 +332,52 @@ impl LatestOutcome {
             Err(NodeError::new(codes::EVALUATION_RUNNING, "the node is still testing the model")
                 .retryable())
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+    use serde_json::json;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_verdict_is_renewed_after_a_single_change_and_stays_current_meanwhile() {
+        let job = EvaluationJob { models: Vec::new(), period: Period::default(), scores: None };
+        let references = Arc::new(References::default());
+        let version = |changes| RatesVersion {
+            id: 1,
+            changes,
+            labelled_results: 1_000,
+            references: references.clone(),
+        };
+        let review = json!({
+            "from": "2026-01-01", "cases": 0, "findings": 0, "left_out": 0, "models": [], "warnings": [],
+        });
+        let review = Arc::new(serde_json::from_value::<Review>(review).unwrap());
+        for (freshness, changes, age_s, is_renewed) in [
+            (Freshness::Verdict, 0, 200, false),
+            (Freshness::Verdict, 1, 0, false),
+            (Freshness::Verdict, 1, 20, true),
+            (Freshness::Background, 1, 20, false),
+            (Freshness::Background, 1, 200, true),
+        ] {
+            let evaluations = Evaluations::default();
+            evaluations.latest_or_enqueue(&job, freshness, &version(0));
+            evaluations.finish(&job, Instant::now(), Some(version(0)), Ok(review.clone()));
+            if let Some(evaluation) = &mut evaluations.entries.lock()[0].last_evaluation {
+                evaluation.duration = Duration::from_secs(1);
+                evaluation.finished_at -= Duration::from_secs(age_s);
+            }
+
+            let changed = version(changes);
+            assert!(evaluations.latest_or_enqueue(&job, freshness, &changed).is_current);
+            let is_queued = evaluations.next().now_or_never().is_some();
+            let waiting =
+                evaluations.wait_for_current(&job, (freshness, &changed), MAX_VERDICT_AGE);
+            let waits = waiting.now_or_never().is_none();
+            assert_eq!((is_queued, waits), (is_renewed, is_renewed), "{changes} after {age_s} s");
+        }
     }
 }

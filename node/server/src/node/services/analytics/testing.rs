@@ -314,7 +314,7 @@ pub(super) fn untested_report(model: &EvaluableModel) -> VerdictReport {
 /// apply until the next verdict.
 fn verdict_report(
     model: &EvaluableModel,
-    LatestOutcome { outcome, is_current }: LatestOutcome,
+    LatestOutcome { outcome, is_current, .. }: LatestOutcome,
 ) -> VerdictReport {
     let judgement =
         outcome.as_ref().and_then(|outcome| Some(&outcome.as_ref().ok()?.models[0].judgement));
