@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use precinto_client::types::{BatchMode, RecordFilter};
+use precinto_client::types::{BatchMode, FilingOptions, RecordFilter};
 use precinto_cluster_tests::Network;
 use serde_json::{Value, json, value::RawValue};
 
@@ -214,4 +214,19 @@ async fn a_reference_that_became_a_float_is_no_new_record(network: &Network) {
         assert_ne!(has_plain, has_float, "{number}");
         assert_eq!((plain[index], float[index]), (has_plain, has_float), "{number}");
     }
+
+    // A correction that names its version may remove the ending, but never add it.
+    let correct = async |reference: &str, follows: u32| {
+        let mut record = template.clone();
+        record["reference"] = json!(reference);
+        let records = [RawValue::from_string(record.to_string()).unwrap()];
+        let options = FilingOptions::new(BatchMode::SkipBad, vec![Some(follows)]);
+        let wait = Some(Duration::from_secs(30));
+        client.file_records_with("control-result", &records, &options, wait).await.unwrap()
+    };
+    assert_eq!(correct("13", 1).await[0].filing.outcome, "filed");
+    let addition = correct("13.0", 2).await;
+    assert!(format!("{addition:?}").contains("same number as the reference 13,"), "{addition:?}");
+    assert_eq!(filed(network, "13").await[0].0, 2);
+    assert!(filed(network, "13.0").await.is_empty());
 }

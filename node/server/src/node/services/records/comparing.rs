@@ -2,24 +2,21 @@
 //! use this comparison.
 
 mod named_models;
+mod spelling;
 
 use precinto_exchange::IdKeys;
-use precinto_import::records::{other_spellings, without_zero_fractions};
 use precinto_ports::{
     CheckResult, Comparison, FilingError, NodeError, RecordVerdict, Submission, codes,
 };
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
-use precinto_records::{Change, Facts, Fault, Problem, Record, RecordType};
+use precinto_records::{Change, Facts, Problem, Record, RecordType};
 use serde_json::Value;
 
 use self::named_models::NamedModels;
 use super::Inner;
 use crate::node::{
     health::clock::wall_clock_ms,
-    services::{
-        exchange::{ReferenceMatch, has_spellings, reference_of},
-        ledger_state::LedgerState,
-    },
+    services::{exchange::ReferenceMatch, ledger_state::LedgerState},
 };
 
 /// Maximum number of earlier versions with which a document is compared. To correct a record with
@@ -54,7 +51,8 @@ impl Inner {
         let check =
             |(submission, record): (&Submission, Result<Record, FilingError>)| -> CheckResult {
                 let record = record?;
-                let (record_ref, current) = self.locate((&ledger, keys), &record)?;
+                let (record_ref, current) =
+                    self.locate((&ledger, keys), &record, submission.follows)?;
                 let current = current.as_ref();
                 let comparison =
                     match self.compare_with_cutoff(&ledger, &record, current, Some(submission))? {
@@ -100,6 +98,7 @@ impl Inner {
         &self,
         ledger_and_keys: (&LedgerState, &IdKeys),
         record: &Record,
+        follows: Option<u32>,
     ) -> Result<(RecordRef, Option<Version<Facts>>), FilingError> {
         let reference = record
             .reference()
@@ -107,7 +106,8 @@ impl Inner {
         let record_type = record.schema().record_type;
         match self.exchange.locate(ledger_and_keys, record_type, reference)? {
             ReferenceMatch { record, version, duplicate: None } => {
-                self.check_spelling(ledger_and_keys, (record_type, reference), version.as_ref())?;
+                let current = version.as_ref();
+                self.check_spelling(ledger_and_keys, (record_type, reference), current, follows)?;
                 Ok((record, version))
             }
             ReferenceMatch { record, duplicate: Some(other), .. } => {
@@ -116,37 +116,6 @@ impl Inner {
                 Err(NodeError::new("duplicate-reference", message).into())
             }
         }
-    }
-
-    /// Refuses a reference such as `12.0` if the record `12` exists, and the reverse. A tool that
-    /// reads references as numbers adds or removes that ending, and every record of its table would
-    /// be filed a second time. `current` is the version that the reference has led to.
-    fn check_spelling(
-        &self,
-        ledger_and_keys: (&LedgerState, &IdKeys),
-        (record_type, reference): (RecordType, &str),
-        current: Option<&Version<Facts>>,
-    ) -> Result<(), FilingError> {
-        if !has_spellings(record_type) {
-            return Ok(());
-        }
-        if let Some(current) = current {
-            // Without the stored document, the comparison decides whether the client must wait.
-            let stored = self.exchange.readable_entry(&current.commitment)?;
-            let is_other_spelling = |it: &String| {
-                it != reference && without_zero_fractions(it) == without_zero_fractions(reference)
-            };
-            let other = stored.as_ref().and_then(reference_of).filter(is_other_spelling);
-            return other.map_or(Ok(()), |it| Err(other_spelling_error(&it, current)));
-        }
-        for other in other_spellings(reference) {
-            let found =
-                self.exchange.locate_spellings(ledger_and_keys, record_type, &other, None)?;
-            if let Some(version) = found.version {
-                return Err(other_spelling_error(&other, &version));
-            }
-        }
-        Ok(())
     }
 
     /// Compares a document with a record whose newest version is `current`. Fails with `not-newest`
@@ -261,20 +230,6 @@ impl Inner {
             .readable_entry(commitment)?
             .and_then(|it| serde_json::from_str(&it.text).ok()))
     }
-}
-
-/// Returns the error for a reference that is on record, in `version`, with the spelling `other`.
-fn other_spelling_error(other: &str, version: &Version<Facts>) -> FilingError {
-    let consequence = match version.withdrawn {
-        Some(_) => "was withdrawn, and a withdrawal is final".into(),
-        None => format!(
-            "is on record: write the reference as the text {other}, and save the table's \
-             references as text"
-        ),
-    };
-    let hint = format!("is the same number as the reference {other}, which {consequence}");
-    let problem = Problem { pointer: "/reference".into(), code: Fault::Contradiction, hint };
-    FilingError::Invalid(vec![problem])
 }
 
 fn is_small(change: &Change) -> bool {

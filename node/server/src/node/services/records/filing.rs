@@ -259,7 +259,7 @@ impl Inner {
         writes: &mut PendingWrites,
     ) -> Result<Draft, FilingError> {
         let record_type = record.schema().record_type;
-        let (record_ref, current) = self.locate((ledger, keys), record)?;
+        let (record_ref, current) = self.locate((ledger, keys), record, submitted.follows)?;
         let id = record_ref.id;
         let comparison =
             match self.compare_with_cutoff(ledger, record, current.as_ref(), Some(submitted))? {
