@@ -348,7 +348,7 @@ def test_an_earlier_database_gets_the_statuses_that_no_recording_announces(
             silence = "SELECT ledger_time >= aeo_as_of, cut_off_since, load_cursor FROM mirror_state"
             assert postgres.rows(silence) == [(True, None, None)]
 
-            ledger.kill(1, 3)
+            ledger.kill(1, 3, keeps_quorum=False)
             eventually(
                 "the mark", lambda: postgres.rows("SELECT 1 FROM mirror_state WHERE cut_off_since < now()")
             )

@@ -136,13 +136,14 @@ class Network:
         """The end of a node's log."""
         return (self.directory / "nodes" / str(node) / "node.log").read_text()[-4000:]
 
-    def kill(self, *nodes: int) -> None:
-        """Kills nodes (SIGKILL), and waits for the rest to settle. Most voters must remain."""
+    def kill(self, *nodes: int, keeps_quorum: bool = True) -> None:
+        """Kills nodes (SIGKILL). If the rest keep a quorum, waits until they have settled."""
         for node in nodes:
             process = self.processes.pop(node)
             process.kill()
             process.wait()
-        self.settle()
+        if keeps_quorum:
+            self.settle()
 
     @contextmanager
     def frozen(self, *nodes: int) -> Iterator[None]:
@@ -158,7 +159,7 @@ class Network:
 
     def close(self) -> None:
         """Kills every node."""
-        self.kill(*self.processes)
+        self.kill(*self.processes, keeps_quorum=False)
 
     def url(self, node: int) -> str:
         """Returns the URL of a node's HTTP API."""
